@@ -72,8 +72,12 @@ final class HostProcesses implements AutoCloseable {
         Process host = process(id);
         synchronized (host.outputWriter(StandardCharsets.UTF_8)) {
             try {
-                host.outputWriter(StandardCharsets.UTF_8).append(request).append('\n').flush();
-                return Optional.ofNullable(host.inputReader(StandardCharsets.UTF_8).readLine())
+                host.outputWriter(StandardCharsets.UTF_8)
+                        .append(request)
+                        .append('\n')
+                        .flush();
+                return Optional.ofNullable(
+                                host.inputReader(StandardCharsets.UTF_8).readLine())
                         .filter(reply -> !reply.equals(InventoryHost.FAILED));
             } catch (IOException down) {
                 return Optional.empty();
@@ -87,7 +91,10 @@ final class HostProcesses implements AutoCloseable {
 
     /** Sends {@code STOP} or {@code CONT}. */
     void signal(int id, String name) throws IOException, InterruptedException {
-        if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + process(id).pid()).start().waitFor() != 0) {
+        if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + process(id).pid())
+                        .start()
+                        .waitFor()
+                != 0) {
             throw new IOException("the signal was not sent: host=" + id + ", signal=" + name);
         }
     }

@@ -54,11 +54,17 @@ public final class InventoryHost {
                 case "id" -> node.newRequestId();
                 case "change" -> {
                     Change change = new Change(words[2], Integer.parseInt(words[3]));
-                    Receipt receipt = node.submit(RequestId.parse(words[1]), change).join();
+                    Receipt receipt =
+                            node.submit(RequestId.parse(words[1]), change).join();
                     yield receipt.accepted() + " " + receipt.left();
                 }
                 case "left" -> node.read(() -> inventory.left(words[1])).join();
-                case "in-sync" -> !client.admin().describeTopic("inventory.commands").partitions().get(0).isUnderReplicated();
+                case "in-sync" ->
+                    !client.admin()
+                            .describeTopic("inventory.commands")
+                            .partitions()
+                            .get(0)
+                            .isUnderReplicated();
                 default -> throw new IllegalArgumentException("unknown request: " + words[0]);
             };
         } catch (CompletionException | TidemarkException failed) {

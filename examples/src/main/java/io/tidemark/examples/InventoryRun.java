@@ -109,7 +109,8 @@ public final class InventoryRun {
     private void endPhase(int id) throws InterruptedException {
         awaitAnswers(ORDERS_PER_PHASE / 4);
         long deadlineNs = System.nanoTime() + PATIENCE.toNanos();
-        while (hosts.call(id, "left ticket").isEmpty() || !hosts.call(id, "in-sync").equals(Optional.of("true"))) {
+        while (hosts.call(id, "left ticket").isEmpty()
+                || !hosts.call(id, "in-sync").equals(Optional.of("true"))) {
             pause(deadlineNs, "host " + id + " to catch up");
         }
         System.out.println("host " + id + " has caught up, with " + call(id, "left ticket") + " tickets left");
@@ -140,7 +141,8 @@ public final class InventoryRun {
 
     /** The request id makes it safe to repeat the change on another host when its outcome is unknown. */
     private Receipt change(int id, int quantity) throws InterruptedException {
-        String[] reply = call(id, "change " + call(id, "id") + " ticket " + quantity).split(" ", -1);
+        String[] reply =
+                call(id, "change " + call(id, "id") + " ticket " + quantity).split(" ", -1);
         return new Receipt(Boolean.parseBoolean(reply[0]), Integer.parseInt(reply[1]));
     }
 

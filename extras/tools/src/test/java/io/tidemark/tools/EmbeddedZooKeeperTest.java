@@ -70,4 +70,13 @@ class EmbeddedZooKeeperTest {
         assertEquals(1, alone.exitCode(), alone.describe());
         assertTrue(alone.err().contains("has no quorum"), alone.describe());
     }
+
+    @Test
+    void shouldServeOnlyAMemberOfAnEmbeddedEnsemble() {
+        CommandRun local = CommandRun.of("coordination", "serve", "--id=1", "--data=" + root, "local:");
+        assertEquals(2, local.exitCode(), local.describe());
+
+        CommandRun stranger = CommandRun.of("coordination", "serve", "--id=4", "--data=" + root, uri);
+        assertTrue(stranger.err().contains("memberIds=[1, 2, 3]"), stranger.describe());
+    }
 }

@@ -86,10 +86,6 @@ final class MemberPeer extends QuorumPeer {
         if (tls != null) {
             var unused = TlsMaterial.read(tls);
         }
-        // ZooKeeper binds the last two later, and only logs a failure.
-        for (int port : List.of(own.clientPort(), own.quorumPort(), own.electionPort())) {
-            requireFree(port);
-        }
         Map<Long, QuorumServer> servers = new HashMap<>();
         for (Member member : members.all()) {
             String address = member.host() + ":" + member.quorumPort() + ":" + member.electionPort();
@@ -104,16 +100,19 @@ final class MemberPeer extends QuorumPeer {
         start();
     }
 
-    private void requireFree(int port) {
-        try (ServerSocket socket = new ServerSocket()) {
-            socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(own.host(), port));
-        } catch (IOException failed) {
-            throw cannotBind(port, failed);
+    /** ZooKeeper binds two of the ports later, and only logs a failure. Also detects a second copy of the member. */
+    static void requireFreePorts(Member own) {
+        for (int port = own.clientPort(); port <= own.electionPort(); port++) {
+            try (ServerSocket socket = new ServerSocket()) {
+                socket.setReuseAddress(true);
+                socket.bind(new InetSocketAddress(own.host(), port));
+            } catch (IOException failed) {
+                throw cannotBind(own, port, failed);
+            }
         }
     }
 
-    private CoordinationException cannotBind(int port, IOException cause) {
+    private static CoordinationException cannotBind(Member own, int port, IOException cause) {
         return new CoordinationException(
                 "cannot listen: address=" + own.host() + ":" + port + ", cause=" + cause.getMessage()
                         + "; the member with id " + own.id() + " must be an address of this host, where ports "
@@ -201,7 +200,7 @@ final class MemberPeer extends QuorumPeer {
         try {
             return super.makeLeader(files);
         } catch (IOException failed) {
-            onFailure.accept(cannotBind(own.quorumPort(), failed));
+            onFailure.accept(cannotBind(own, own.quorumPort(), failed));
             throw failed;
         }
     }

@@ -6,6 +6,6 @@ import picocli.CommandLine.Command;
 /** The {@code tidemark coordination} command group. */
 @Command(
         name = "coordination",
-        description = "Checks a coordination service.",
-        subcommands = {CoordinationCheckCommand.class})
+        description = "Checks a coordination service, or runs an embedded one.",
+        subcommands = {CoordinationCheckCommand.class, CoordinationServeCommand.class})
 public final class CoordinationCommand extends CommandGroup {}

@@ -1,0 +1,68 @@
+package io.tidemark.tools.check;
+
+import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.CoordinationServer;
+import io.tidemark.coordination.Coordinations;
+import io.tidemark.tools.cli.SecurityOptions;
+import io.tidemark.tools.cli.Subcommand;
+import io.tidemark.tools.system.Shutdown;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code tidemark coordination serve} command. */
+@Command(
+        name = "serve",
+        description = "Runs a member of an embedded ZooKeeper without its broker, for example to restore metadata.",
+        footerHeading = "%nExample:%n",
+        footer = "  tidemark coordination serve --id 1 --data d1 zk+embedded://h1,h2,h3/t")
+final class CoordinationServeCommand extends Subcommand implements Callable<Integer> {
+    private static final Duration GRACE = Duration.ofSeconds(20);
+
+    /** The brokers' default. */
+    private static final Duration SESSION_TTL = Duration.ofSeconds(6);
+
+    @Parameters(paramLabel = "URI", description = "The brokers' zk+embedded:// URI.")
+    private String uri = "";
+
+    @Option(names = "--id", paramLabel = "ID", required = true, description = "The broker id of this member.")
+    private int id;
+
+    @Option(names = "--data", paramLabel = "DIR", required = true, description = "That broker's data directory.")
+    private Path data = Path.of("");
+
+    @Mixin
+    private SecurityOptions security = new SecurityOptions();
+
+    @Override
+    public Integer call() throws InterruptedException {
+        CompletableFuture<CoordinationException> failure = new CompletableFuture<>();
+        CoordinationServer.Config config = new CoordinationServer.Config(
+                id,
+                data.resolve("coordination"),
+                security.security(),
+                SESSION_TTL,
+                "tidemark-member",
+                failure::complete);
+        try (Shutdown shutdown = Shutdown.graceful(GRACE);
+                CoordinationServer member = Coordinations.serve(uri, config)
+                        .orElseThrow(() -> usageError("only a zk+embedded:// URI has members to run"))) {
+            shutdown.hold();
+            var unused = failure.thenRun(shutdown::request);
+            member.joined().thenRun(() -> {
+                out().println("ready member=" + id);
+                out().flush();
+            });
+            shutdown.awaitRequest();
+            if (failure.isDone()) {
+                throw failure.join();
+            }
+        }
+        return 0;
+    }
+}
