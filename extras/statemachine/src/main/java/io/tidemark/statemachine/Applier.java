@@ -79,6 +79,7 @@ final class Applier implements Runnable, Replica.Events {
                 throw e;
             }
             needsSnapshot = true;
+            host.hold.onFellBehind(System.nanoTime());
         } catch (TidemarkException e) {
             final boolean deleted = e instanceof UnknownTopicException && !needsSnapshot;
             if (!e.retriable() || deleted || e instanceof ClientClosedException) {
@@ -132,7 +133,11 @@ final class Applier implements Runnable, Replica.Events {
             context.obstacle = null;
         }
         host.reads.serve();
-        if (replica.isSnapshotDue(settings.snapshotEvery()) && host.snapshots.isIdle() && host.duties.isLeader()) {
+        if (context.ready
+                && replica.holdsLease()
+                && replica.isSnapshotDue(settings.snapshotEvery())
+                && host.snapshots.isIdle()
+                && !host.hold.postponesSnapshots(System.nanoTime())) {
             var unused = host.snapshots.request();
         }
     }
@@ -169,6 +174,11 @@ final class Applier implements Runnable, Replica.Events {
     @Override
     public void onSnapshotRequest(long id, Supplier<SnapshotTask> capture) {
         host.snapshots.onRequest(id, capture);
+    }
+
+    @Override
+    public void onHold(long sender, long sentNs, boolean postpones) {
+        host.hold.observe(sender, sentNs, postpones, System.nanoTime());
     }
 
     @Override

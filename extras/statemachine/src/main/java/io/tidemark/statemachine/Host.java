@@ -5,6 +5,7 @@ import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.statemachine.core.Hold;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +35,7 @@ final class Host<C, R> {
     final Reads reads;
     final Duties<C, R> duties;
     final SnapshotWriter snapshots;
+    final Hold hold;
     final CompletableFuture<Void> ready;
     final CompletableFuture<Void> stopped;
     private final boolean ownsClient;
@@ -58,6 +60,7 @@ final class Host<C, R> {
         this.reads = new Reads(context, consumer);
         this.duties = new Duties<>(context, application, (term, command) -> submit(null, term, command));
         this.snapshots = new SnapshotWriter(context);
+        this.hold = new Hold(context.id, System.nanoTime());
         this.ready = context.newFuture();
         this.stopped = context.newFuture();
         this.applyThread = settings.thread("apply", () -> new Applier(this, consumer).run());
@@ -100,6 +103,10 @@ final class Host<C, R> {
         submissions.sendBacklog();
         reads.startBarrier();
         snapshots.sendNext();
+        final byte[] holdRecord = hold.poll(System.nanoTime());
+        if (holdRecord != null) {
+            context.tryAppend(holdRecord);
+        }
     }
 
     boolean hasEnded() {
@@ -125,7 +132,7 @@ final class Host<C, R> {
     void close() {
         closing = true;
         LockSupport.unpark(timerThread);
-        if (!isHostThread() && !Thread.currentThread().equals(duties.thread)) {
+        if (!stopped.isDone() && !isHostThread() && !Thread.currentThread().equals(duties.thread)) {
             final boolean interrupted = Thread.interrupted();
             if (!join(timerThread, CLOSE_NS)) {
                 LOG.warn("state machine {} is still closing", context.settings.name());

@@ -193,11 +193,11 @@ public final class Replicated<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets the number of records between snapshots. By default there is one after 100,000 records or 64 MiB, but
-         * not before the log has grown by a quarter of the last snapshot's size.
+         * Sets the number of commands between snapshots. By default there is one after 100,000 records. In either case
+         * there is one after 64 MiB. Both defaults wait until the log has grown by a quarter of the last snapshot.
          */
-        public Builder snapshotEvery(long records) {
-            snapshotEvery = positive("snapshotEvery", records);
+        public Builder snapshotEvery(long commands) {
+            snapshotEvery = positive("snapshotEvery", commands);
             return this;
         }
 

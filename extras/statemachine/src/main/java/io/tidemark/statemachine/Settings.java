@@ -8,7 +8,7 @@ import java.time.Duration;
  * The values of a {@link Replicated.Builder}.
  *
  * @param replicas the replication factor, or 0 for topics that grow as brokers join
- * @param snapshotEvery the records between snapshots, or 0 for the default
+ * @param snapshotEvery the commands between snapshots, or 0 for the default
  */
 record Settings(
         String name,

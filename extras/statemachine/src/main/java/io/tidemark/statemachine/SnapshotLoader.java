@@ -66,7 +66,7 @@ final class SnapshotLoader implements AutoCloseable {
             restore(replica, snapshot);
         } else if (logStart != only(consumer.beginningOffsets(commands))) {
             throw new TidemarkException(ErrorCode.OFFSET_NOT_AVAILABLE, "the log was trimmed during the search", null);
-        } else if (logStart > 0) {
+        } else if (logStart > 0 || replica.isRestoreIncomplete()) {
             throw new IllegalStateException("no intact snapshot reaches the log: logStartOffset=" + logStart
                     + ", topic=" + partition.topic() + "; restore both topics from a backup");
         }

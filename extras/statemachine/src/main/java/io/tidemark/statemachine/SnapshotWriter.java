@@ -88,10 +88,12 @@ final class SnapshotWriter {
     void onRequest(long id, Supplier<SnapshotTask> capture) {
         final CompletableFuture<SnapshotTask> captured = new CompletableFuture<>();
         synchronized (this) {
-            final Attempt attempt = current;
-            if (attempt == null || attempt.id != id || thread != null) {
+            if (thread != null || rejection != null || (current != null && current.id != id)) {
                 return;
             }
+            // A request that has timed out is still served, or an overloaded host would never write a snapshot.
+            final Attempt attempt = current == null ? new Attempt(id, 0, host.newFuture()) : current;
+            current = attempt;
             thread = host.settings.thread("snapshot", () -> run(attempt, captured));
             thread.start();
         }

@@ -25,7 +25,8 @@ public final class Records {
         SNAPSHOT_REQUEST(2),
         SNAPSHOT_DONE(3),
         CHUNK(2),
-        MANIFEST(4);
+        MANIFEST(4),
+        HOLD(3);
 
         private static final Type[] BY_CODE = values();
 

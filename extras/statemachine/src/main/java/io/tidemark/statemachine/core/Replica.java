@@ -28,6 +28,7 @@ public final class Replica {
     private Lease lease = Lease.NONE;
     private long nextOffset;
     private long timeMs;
+    private boolean restoring;
 
     /** The restored snapshot, until its request has been found in the log. */
     private @Nullable StoredSnapshot restored;
@@ -45,6 +46,9 @@ public final class Replica {
 
         /** Reports a foreign or malformed record, which every host skips. */
         void onSkipped(long offset);
+
+        /** Reports that a host is catching up. See {@link Hold}. */
+        default void onHold(long sender, long sentNs, boolean postpones) {}
     }
 
     /** Creates the replica of an empty log, for a host with a random id other than 0. */
@@ -66,13 +70,23 @@ public final class Replica {
         return restored != null;
     }
 
+    /** Returns whether a restore has failed, which leaves a part of a state. */
+    public boolean isRestoreIncomplete() {
+        return restoring;
+    }
+
+    /** Returns whether the log names this host as the leader, even if its term has run out by its own clock. */
+    public boolean holdsLease() {
+        return lease.host() == host;
+    }
+
     /**
      * Returns whether the leader should request a snapshot.
      *
-     * @param everyRecords the records between snapshots, or 0 for the default, which grows with the state
+     * @param everyCommands the commands between snapshots, or 0 for the default, which grows with the state
      */
-    public boolean isSnapshotDue(long everyRecords) {
-        return snapshots.isDue(everyRecords);
+    public boolean isSnapshotDue(long everyCommands) {
+        return snapshots.isDue(everyCommands);
     }
 
     /**
@@ -96,7 +110,8 @@ public final class Replica {
             throw new IllegalStateException("the record has a newer format: version=" + Records.version(record)
                     + ", supported=" + Records.VERSION + "; upgrade Tidemark on this host");
         }
-        snapshots.count(record == null ? 0 : record.length);
+        snapshots.count(
+                record == null ? 0 : record.length, type == Records.Type.COMMAND || type == Records.Type.REQUEST);
         nextOffset++;
         if (record == null || type == null) {
             events.onSkipped(offset);
@@ -110,6 +125,7 @@ public final class Replica {
             case RENEWAL, RESIGNATION -> onLeaseChange(offset, type, fields);
             case SNAPSHOT_REQUEST -> onSnapshotRequest(offset, fields.getLong(), fields.getLong());
             case SNAPSHOT_DONE -> snapshots.onDone(fields.getLong(), fields.getLong(), fields.getLong());
+            case HOLD -> events.onHold(fields.getLong(), fields.getLong(), fields.getLong() != 0);
             case CHUNK, MANIFEST -> events.onSkipped(offset);
         }
     }
@@ -236,6 +252,7 @@ public final class Replica {
     public void restore(StoredSnapshot snapshot, Supplier<byte[]> records) throws IOException {
         final ChunkInput chunks = new ChunkInput(snapshot, records);
         final DataInputStream in = new DataInputStream(chunks);
+        restoring = true;
         timeMs = in.readLong();
         lease = new Lease(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
         snapshots.read(in, snapshot.offset());
@@ -243,6 +260,7 @@ public final class Replica {
         requests.read(in);
         machine.restore(chunks);
         chunks.finish();
+        restoring = false;
         nextOffset = snapshot.offset();
         restored = snapshot;
         events.onLease(lease);

@@ -21,10 +21,12 @@ final class SnapshotHistory {
     /** Whether a new term has started since the incomplete request, whose writer has then probably stopped. */
     private boolean abandoned;
 
+    private long commands;
     private long records;
     private long bytes;
 
-    void count(int recordBytes) {
+    void count(int recordBytes, boolean isCommand) {
+        commands += isCommand ? 1 : 0;
         records++;
         bytes += recordBytes;
     }
@@ -32,6 +34,7 @@ final class SnapshotHistory {
     void onRequest(long offset) {
         requested = offset;
         abandoned = false;
+        commands = 0;
         records = 0;
         bytes = 0;
     }
@@ -54,11 +57,11 @@ final class SnapshotHistory {
         return complete;
     }
 
-    boolean isDue(long everyRecords) {
-        if (abandoned || (everyRecords > 0 && records >= everyRecords)) {
+    boolean isDue(long everyCommands) {
+        if (abandoned || (everyCommands > 0 && commands >= everyCommands)) {
             return true;
         }
-        return (bytes >= DEFAULT_BYTES || (everyRecords == 0 && records >= DEFAULT_RECORDS))
+        return (bytes >= DEFAULT_BYTES || records >= DEFAULT_RECORDS + Math.min(everyCommands, DEFAULT_BYTES))
                 && bytes >= completeBytes / AMPLIFICATION_MAX;
     }
 
