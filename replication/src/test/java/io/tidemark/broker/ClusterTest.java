@@ -258,10 +258,10 @@ class ClusterTest {
                     cluster.broker(1).counters().keySet(), client.describe().keySet());
         }
         new Series(cluster.broker(1)::metrics).await(1, "controller.terms");
-        // The brokers and, for the controller, the topics and inboxes are watched; not the partitions.
+        // Brokers, moves and, for the controller, topics, drains and inboxes are watched; not the partitions.
         Cluster.await("the watches", () -> cluster.broker(1).counters().getOrDefault("coordination.watches", 0L) >= 4);
         long watches = cluster.broker(1).counters().getOrDefault("coordination.watches", 0L);
-        assertTrue(watches >= 4 && watches <= 8, () -> "watches=" + watches);
+        assertTrue(watches >= 4 && watches <= 10, () -> "watches=" + watches);
         assertTrue(cluster.broker(1).counters().getOrDefault("coordination.writes", 0L) > 0);
     }
 
