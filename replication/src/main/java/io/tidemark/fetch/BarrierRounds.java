@@ -77,6 +77,15 @@ public final class BarrierRounds {
         return false;
     }
 
+    /** Tells the leader which members of the stored ISR have not confirmed a round that began at the given time. */
+    public static void reportOverdue(ServedPartition partition, PartitionLeader leader, long round, long sinceNs) {
+        for (Replica member : leader.state().isr()) {
+            if (!hasConfirmed(partition, member, round) && !isTooOld(partition, member)) {
+                leader.onRoundOverdue(member.broker(), sinceNs);
+            }
+        }
+    }
+
     /** Returns whether the process fetches with a schema version that has no rounds. */
     public static boolean isTooOld(ServedPartition partition, Replica member) {
         for (int i = 0; i < partition.entries.size(); i++) {
@@ -112,6 +121,10 @@ public final class BarrierRounds {
                     session.entries.get(confirmed.topicIdHigh(), confirmed.topicIdLow(), confirmed.partition());
             if (entry != null && confirmed.round() <= entry.askedRound) {
                 entry.confirmedRound = Math.max(entry.confirmedRound, confirmed.round());
+                PartitionLeader leader = entry.partition == null ? null : entry.partition.leader();
+                if (leader != null) {
+                    leader.onRoundConfirmed(session.broker);
+                }
             }
         }
     }

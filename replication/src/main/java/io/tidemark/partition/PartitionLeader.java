@@ -170,6 +170,21 @@ public final class PartitionLeader {
         }
     }
 
+    /** Notes that a read barrier has waited for a follower since the given time. {@link #tick} applies the limit. */
+    public void onRoundOverdue(int broker, long sinceNs) {
+        ReplicaProgress follower = tracker().progress(broker);
+        if (follower != null) {
+            follower.onRoundOverdue(sinceNs);
+        }
+    }
+
+    public void onRoundConfirmed(int broker) {
+        ReplicaProgress follower = tracker().progress(broker);
+        if (follower != null) {
+            follower.onRoundConfirmed();
+        }
+    }
+
     /** Keeps a follower whose log has failed out of the ISR until it fetches again. */
     public void onFollowerLogFailed(int broker, long incarnation, long nowNs) {
         onFollowerStorage(broker, incarnation, ReplicaStorage.FAILED, nowNs);

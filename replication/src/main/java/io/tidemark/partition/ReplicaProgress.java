@@ -34,6 +34,11 @@ final class ReplicaProgress {
     /** False from removal from the ISR until the next fetch, since the follower may have stopped. */
     private boolean fetchedSinceLeft = true;
 
+    /** Whether the follower has neither fetched nor confirmed a round since a read barrier expired for lack of it. */
+    private boolean owesRound;
+
+    private long owesRoundSinceNs;
+
     private ReplicaStorage storage = ReplicaStorage.WRITABLE;
 
     ReplicaProgress(int broker, LagLimit lag) {
@@ -93,6 +98,7 @@ final class ReplicaProgress {
         }
         fetchOffset = offset;
         fetchedSinceLeft = true;
+        owesRound = false;
         fetchNs = nowNs;
         logEndAtFetch = logEndOffset;
         suspectUpTo = Math.min(suspectUpTo, fetching - 1);
@@ -110,6 +116,22 @@ final class ReplicaProgress {
             progressNs = nowNs;
             leastMissing = Long.MAX_VALUE;
         }
+    }
+
+    /** Starts the lag time of a follower that delays read barriers. In an idle partition, nothing else would. */
+    void onRoundOverdue(long sinceNs) {
+        if (!owesRound) {
+            owesRound = true;
+            owesRoundSinceNs = sinceNs;
+        }
+    }
+
+    void onRoundConfirmed() {
+        owesRound = false;
+    }
+
+    private boolean delaysBarriers(long nowNs) {
+        return owesRound && nowNs - owesRoundSinceNs > lag.maxNs();
     }
 
     /** Sets the running incarnation, or -1 if there is none. */
@@ -153,7 +175,7 @@ final class ReplicaProgress {
         if (storedIncarnation < 0) {
             return false;
         }
-        if (storage != ReplicaStorage.WRITABLE) {
+        if (storage != ReplicaStorage.WRITABLE || delaysBarriers(nowNs)) {
             return true;
         }
         if (storedIncarnation < incarnation
@@ -173,7 +195,7 @@ final class ReplicaProgress {
     }
 
     boolean mayJoin(long joinOffset, long logEndOffset) {
-        if (storage != ReplicaStorage.WRITABLE) {
+        if (storage != ReplicaStorage.WRITABLE || owesRound) {
             return false;
         }
         return storedIncarnation < 0
@@ -197,6 +219,9 @@ final class ReplicaProgress {
         }
         if (storage != ReplicaStorage.WRITABLE) {
             return storage == ReplicaStorage.FULL ? "has a full disk" : "has a failed log";
+        }
+        if (delaysBarriers(nowNs)) {
+            return "does not confirm read barriers";
         }
         long maxMs = lag.maxNs() / 1_000_000;
         return nowNs - caughtUpNs > lag.maxNs()

@@ -133,6 +133,7 @@ final class BarrierService {
         } else if (missing == null) {
             finishOldest(entry, ErrorCode.OFFSET_NOT_AVAILABLE, "");
         } else {
+            BarrierRounds.reportOverdue(entry.partition, leader, request.round, request.sinceNs);
             finishOldest(
                     entry,
                     ErrorCode.REQUEST_TIMED_OUT,

@@ -193,6 +193,27 @@ class LaneBarrierTest extends LaneFixture {
     }
 
     @Test
+    void shouldRemoveASilentFollowerOfAnIdlePartitionUntilItReturns() {
+        PartitionId pid = three();
+        freeze(3, true);
+        long expired = ask(client, pid);
+        cluster.advanceMs(2000);
+        assertEquals(ErrorCode.REQUEST_TIMED_OUT, client.reply(expired).code());
+        freeze(3, false);
+        cluster.advanceMs(LaneCluster.LAG_NS / 1_000_000);
+        assertEquals(0, cluster.state(pid).partitionEpoch(), "a short pause changes nothing");
+
+        freeze(3, true);
+        ask(client, pid);
+        cluster.advanceMs(LaneCluster.LAG_NS / 1_000_000 + 2000);
+        assertEquals(1, cluster.state(pid).partitionEpoch(), "it leaves once and stays out");
+        assertEnd(0, client, ask(client, pid));
+        freeze(3, false);
+        cluster.advanceMs(2000);
+        assertEquals(3, cluster.state(pid).isr().size());
+    }
+
+    @Test
     void shouldRepeatARoundThatWasLostWithItsConnection() {
         PartitionId pid = three();
         cluster.network.intercept(sent -> sent.templateId() == FetchReplyDecoder.TEMPLATE_ID ? null : sent);

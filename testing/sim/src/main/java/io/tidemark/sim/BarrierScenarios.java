@@ -72,13 +72,16 @@ final class BarrierScenarios {
         assertEquals(3L, await(scenario, reader.read(0)));
     }
 
+    // Nothing is written, so only the barrier shows that the followers are unreachable.
     void shouldResumeBarriersAfterAnIsolatedLeaderIsReplaced(Scenario scenario) {
         BarrierReader reader = new BarrierReader(scenario.cluster, scenario.client);
         scenario.leadBesideTheController();
         scenario.commit(3);
-        scenario.isolate(scenario.leader());
+        SimBroker old = scenario.leader();
+        scenario.isolate(old);
         assertEquals(-1L, await(scenario, reader.read(0)));
-        scenario.commit(3);
-        assertEquals(6L, await(scenario, reader.read(0)));
+        scenario.awaitOtherLeader(old);
+        scenario.awaitIsrSize(2);
+        assertEquals(3L, await(scenario, reader.read(0)));
     }
 }
