@@ -58,7 +58,22 @@ public final class TidemarkAutoConfiguration {
             throw new IllegalArgumentException("the starter does not call Broker.invoke: threading=INVOKER;"
                     + " use DEDICATED, or define the Broker bean and invoke it");
         }
-        return Broker.start(config);
+        return startUntilShutdown(config);
+    }
+
+    /** Spring's shutdown hook waits for the context to start, so SIGTERM must end a wait for the other hosts. */
+    private static Broker startUntilShutdown(BrokerConfig config) {
+        Thread hook = new Thread(Thread.currentThread()::interrupt, "tidemark-cancel-start");
+        Runtime.getRuntime().addShutdownHook(hook);
+        try {
+            return Broker.start(config);
+        } finally {
+            try {
+                Runtime.getRuntime().removeShutdownHook(hook);
+            } catch (IllegalStateException shuttingDown) {
+                // The hook has run or is about to.
+            }
+        }
     }
 
     @Bean

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.tools.Tidemark;
@@ -119,6 +120,30 @@ final class PackagingIT {
                 "sent from @PreDestroy: offset=2")) {
             assertTrue(output.contains(line), () -> line + " is missing:\n" + output);
         }
+    }
+
+    @Test
+    void shouldEndSpringBootOnSigtermWhileItWaitsForOtherHosts() {
+        String ensemble = Stream.generate(() -> "127.0.0.1:" + FreePorts.range(3))
+                .limit(3)
+                .collect(Collectors.joining(",", "zk+embedded://", "/tidemark"));
+        List<String> command = List.of(
+                JDK + "/bin/java",
+                "-XX:TieredStopAtLevel=1",
+                "-Dspring.main.web-application-type=none",
+                "-Dlogging.pattern.console=%m%n",
+                "-Dtidemark.data-directory=" + directory.resolve("alone"),
+                "-Dtidemark.coordination=" + ensemble,
+                "-jar",
+                HOSTS + "/spring-boot/boot4/target/host.jar");
+        ChildProcess host =
+                ChildProcess.start(new ChildProcess.Program("alone", command, directory.resolve("alone.log")));
+        SERVERS.add(host);
+        host.awaitLine("New election", TIMEOUT);
+
+        host.terminate();
+
+        assertTrue(host.awaitEnd(TIMEOUT), host::tail);
     }
 
     /** Only {@code -jar} reads the flag from the manifest. */
