@@ -124,10 +124,10 @@ final class EmbeddedServer implements CoordinationServer {
             if (peer != null) {
                 peer.close();
             }
+            threads.wake();
         } catch (Throwable thrown) {
             LOG.warn("the embedded ZooKeeper did not stop cleanly: member={}", own, thrown);
         }
-        threads.wake();
         reportEnd();
     }
 

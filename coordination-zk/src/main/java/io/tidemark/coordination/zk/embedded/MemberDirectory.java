@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.zookeeper.server.ZKDatabase;
+import org.apache.zookeeper.server.persistence.FilePadding;
 import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.persistence.Util;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
@@ -15,7 +16,8 @@ import org.apache.zookeeper.server.quorum.QuorumPeer;
 /** A member's snapshots and transaction logs, and the bounds on their size. Used by the member's own thread. */
 final class MemberDirectory {
     private static final int SNAPSHOTS_KEPT = 3;
-    private static final long LOG_BYTES_MAX = 16L * 1024 * 1024;
+    private static final long LOG_BYTES_MAX = 64L * 1024 * 1024;
+    private static final long HEADER_BYTES_MAX = 4096;
 
     /** ZooKeeper's default of 500 could hold 375 MiB of heap. A member that is further behind gets a snapshot. */
     private static final int TRANSACTIONS_IN_MEMORY = 16;
@@ -61,11 +63,16 @@ final class MemberDirectory {
 
     ZKDatabase newDatabase() {
         ZKDatabase database = new ZKDatabase(files) {
-            /** Triggers a snapshot. ZooKeeper's own threshold is JVM-wide, and 4 GiB by default. */
+            /**
+             * Triggers a snapshot. ZooKeeper's own threshold is JVM-wide, and 4 GiB by default. The size includes the
+             * preallocated part of the file.
+             */
             @Override
             public long getTxnSize() {
                 long size = super.getTxnSize();
-                return size > LOG_BYTES_MAX ? Long.MAX_VALUE : size;
+                return size > Math.max(LOG_BYTES_MAX, FilePadding.getPreAllocSize()) + HEADER_BYTES_MAX
+                        ? Long.MAX_VALUE
+                        : size;
             }
         };
         database.commitLogCount = TRANSACTIONS_IN_MEMORY;

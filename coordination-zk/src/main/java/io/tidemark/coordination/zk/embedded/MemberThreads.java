@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.apache.zookeeper.server.SyncRequestProcessor;
 import org.apache.zookeeper.util.ServiceUtils;
 
 /**
@@ -67,6 +68,12 @@ final class MemberThreads extends ThreadGroup {
      * seconds, and those of a leader can miss their stop signal.
      */
     void wake() {
+        for (Thread thread : threads()) {
+            // ZooKeeper 3.8 does not stop this thread of a follower.
+            if (thread instanceof SyncRequestProcessor leaked) {
+                leaked.shutdown();
+            }
+        }
         threads().stream()
                 .filter(thread -> thread.getName().matches("(Worker)?(Sender|Receiver)\\b.*"))
                 .forEach(Thread::interrupt);

@@ -9,7 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.server.DataTree;
+import org.apache.zookeeper.server.Request;
+import org.apache.zookeeper.server.ZKDatabase;
+import org.apache.zookeeper.txn.SetDataTxn;
+import org.apache.zookeeper.txn.TxnHeader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +43,22 @@ class MemberDirectoryTest {
                     List.of("log.3", "log.5", "log.7", "snapshot.4", "snapshot.6", "snapshot.8", "snapshot.9"),
                     left.map(file -> file.getFileName().toString()).sorted().toList());
         }
+    }
+
+    // The first append makes the file 64 MiB long, which must not count as a full log.
+    @Test
+    void shouldAskForASnapshotOnlyWhenTheLogIsFull() throws IOException {
+        ZKDatabase database = new MemberDirectory(root, 3).newDatabase();
+        SetDataTxn mebibyte = new SetDataTxn("/key", new byte[1024 * 1024], 1);
+        int appended = 0;
+        while (appended < 100 && database.getTxnSize() < Long.MAX_VALUE) {
+            TxnHeader header = new TxnHeader(1, 1, ++appended, 0, OpCode.setData);
+            database.append(new Request(1, 1, OpCode.setData, header, mebibyte, appended));
+            database.commit();
+        }
+        database.close();
+
+        assertEquals(64, appended, 1);
     }
 
     @Test
