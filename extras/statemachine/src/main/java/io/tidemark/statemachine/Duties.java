@@ -80,6 +80,9 @@ final class Duties<C, R> {
             }
             host.tryAppend(Records.resignation(term));
         }
+        if (host.ready) {
+            host.tryAppend(Records.departure(host.id));
+        }
     }
 
     private synchronized void abandon(long term) {

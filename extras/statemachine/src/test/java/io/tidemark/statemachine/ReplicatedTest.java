@@ -401,7 +401,12 @@ class ReplicatedTest {
         failure(ClientClosedException.class, waiting.snapshot());
         assertThrows(ClientClosedException.class, waiting::newRequestId);
 
+        // Closes with its claim in flight, and must not leave a lease behind.
+        final var brief = start(new Counter(), on(1).leaderTimeout(Duration.ofDays(1)));
+        brief.ready().thenRun(brief::close).thenCompose(none -> brief.stopped()).join();
+
         final var inCallback = start(new Counter(), on(1));
+        await("a leader", inCallback::isLeader);
         inCallback.submit(1L).thenRun(inCallback::close).join();
         inCallback.stopped().join();
 

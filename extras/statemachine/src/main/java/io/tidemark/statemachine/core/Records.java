@@ -26,7 +26,8 @@ public final class Records {
         SNAPSHOT_DONE(3),
         CHUNK(2),
         MANIFEST(4),
-        HOLD(3);
+        HOLD(3),
+        DEPARTURE(1);
 
         private static final Type[] BY_CODE = values();
 
@@ -72,6 +73,11 @@ public final class Records {
     /** Encodes the end of a term, which its host sends once its duties have stopped. */
     public static byte[] resignation(long term) {
         return of(Type.RESIGNATION, term);
+    }
+
+    /** Encodes the end of a host, which also ends a term whose claim it has sent but not seen. */
+    public static byte[] departure(long host) {
+        return of(Type.DEPARTURE, host);
     }
 
     /** Encodes the request that a host write a snapshot, with a random id, at this record's offset. */

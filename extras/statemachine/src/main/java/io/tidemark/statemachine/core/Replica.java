@@ -122,7 +122,7 @@ public final class Replica {
             case COMMAND -> onCommand(offset, timestampMs, fields);
             case REQUEST -> onRequest(offset, timestampMs, fields);
             case CLAIM -> onClaim(offset, fields);
-            case RENEWAL, RESIGNATION -> onLeaseChange(offset, type, fields);
+            case RENEWAL, RESIGNATION, DEPARTURE -> onLeaseChange(offset, type, fields);
             case SNAPSHOT_REQUEST -> onSnapshotRequest(offset, fields.getLong(), fields.getLong());
             case SNAPSHOT_DONE -> snapshots.onDone(fields.getLong(), fields.getLong(), fields.getLong());
             case HOLD -> events.onHold(fields.getLong(), fields.getLong(), fields.getLong() != 0);
@@ -193,7 +193,8 @@ public final class Replica {
     }
 
     private void onLeaseChange(long offset, Records.Type type, ByteBuffer fields) {
-        if (lease.isCurrent(fields.getLong())) {
+        final long subject = fields.getLong();
+        if (type == Records.Type.DEPARTURE ? lease.host() == subject : lease.isCurrent(subject)) {
             lease = type == Records.Type.RENEWAL
                     ? new Lease(lease.term(), lease.host(), offset, lease.timeoutNs(), fields.getLong())
                     : new Lease(lease.term(), 0, offset, 0, 0);

@@ -1,0 +1,33 @@
+package io.tidemark.statemachine;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Test;
+
+class ArchitectureTest {
+    private static final JavaClasses MAIN = new ClassFileImporter()
+            .importUrl(Replicated.class.getProtectionDomain().getCodeSource().getLocation());
+
+    @Test
+    void shouldUseOnlyThePublicApi() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("io\\.tidemark\\.(?!statemachine\\.|(client|broker|log)\\.[A-Z]|wire\\.ErrorCode).*")
+                .check(MAIN);
+    }
+
+    @Test
+    void shouldKeepTheCoreDeterministic() {
+        noClasses()
+                .that()
+                .resideInAPackage("..core")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("java\\.(lang\\.(Thread|System)|time\\..*|net\\..*|nio\\.file\\..*|security\\..*"
+                        + "|util\\.(Random|Hash.*|concurrent\\..*))|org\\.slf4j\\..*|io\\.tidemark\\.client\\..*")
+                .check(MAIN);
+    }
+}
