@@ -30,6 +30,7 @@ public final class BarrierCall extends Call<Long> {
     private final ClientAgent.Context context;
     private final Runnable onAttempt;
     private final LeaderRoute route = LeaderRoute.forReads();
+    private final long mark;
     private int retries;
 
     /** {@code onAttempt} runs before each request. The result covers what happened before its last run. */
@@ -38,11 +39,13 @@ public final class BarrierCall extends Call<Long> {
         this.name = name;
         this.context = context;
         this.onAttempt = onAttempt;
+        this.mark = context.metadata().mark();
     }
 
     @Override
     protected @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
-        if (wasRetried() && context.metadata().isGone(name.topic())) {
+        // Older metadata may predate a new topic of that name.
+        if (context.metadata().refreshesSince(mark) > 0 && context.metadata().isGone(name.topic())) {
             fail(new UnknownTopicException("the topic was deleted: topic=" + name.topic()));
             return null;
         }
