@@ -26,6 +26,7 @@ final class Scenarios {
             DiskScenarios.class,
             ElectionScenarios.class,
             EpochScenarios.class,
+            FollowerReadScenarios.class,
             FullDiskScenarios.class,
             GroupScenarios.class,
             GrowthScenarios.class,

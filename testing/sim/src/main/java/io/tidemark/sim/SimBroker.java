@@ -58,6 +58,10 @@ final class SimBroker {
     }
 
     final int id;
+
+    /** Applies from the next start. */
+    String rack = "";
+
     boolean hasRunOutOfSpace;
     final SimMachine machine;
     private final SimCluster cluster;
@@ -314,6 +318,7 @@ final class SimBroker {
                 .coordination(cluster.stores().get(0).uri)
                 .host(machine.host)
                 .port(port)
+                .rack(rack)
                 .replicaLagMaxRecords(parameters.lagRecords() == 0 ? Long.MAX_VALUE : parameters.lagRecords())
                 .lanes(1 + (id + starts) % parameters.lanes())
                 .sessionTtl(parameters.sessionTtl())

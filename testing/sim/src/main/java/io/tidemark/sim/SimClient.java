@@ -15,6 +15,7 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ReadFrom;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -181,11 +183,19 @@ final class SimClient extends SimProcess {
     }
 
     private void startReading() {
-        Consumer opened = client.consumer(ConsumerConfig.builder().build());
+        ConsumerConfig.Builder config = ConsumerConfig.builder();
+        if (!cluster.clientRack.isEmpty()) {
+            config.readFrom(ReadFrom.NEAREST).clientRack(cluster.clientRack);
+        }
+        Consumer opened = client.consumer(config.build());
         opened.assign(TOPIC);
         opened.seekToBeginning();
         consumer = opened;
         readLater();
+    }
+
+    Consumer consumer() {
+        return Objects.requireNonNull(consumer, "the client is not open");
     }
 
     void readSlowly(long forNs) {

@@ -27,6 +27,10 @@ final class SimCluster implements AutoCloseable {
     private final List<SimBroker> brokers = new ArrayList<>();
     private final List<SimClient> clients = new ArrayList<>();
     private final EmbeddedHosts hosts = new EmbeddedHosts(this);
+
+    /** If not empty, consumers that are opened later read from the nearest replica, and have this rack. */
+    String clientRack = "";
+
     private final History history = new History();
     private final Oracle oracle;
     private Runnable stepCheck = () -> {};

@@ -132,6 +132,10 @@ final class SimRun {
     }
 
     private void play(SimCluster cluster, Nemesis nemesis) {
+        if (hasEmbeddedClients && new SplittableRandom(seed ^ 0x5eed0084L).nextBoolean()) {
+            cluster.brokers().forEach(broker -> broker.rack = "r" + broker.id);
+            cluster.clientRack = "r3";
+        }
         start(cluster);
         CompactionWorkload compaction = seed % 10 == 9 ? new CompactionWorkload(cluster) : null;
         if (compaction != null) {
