@@ -56,6 +56,12 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
 
     private String from = BEGINNING;
 
+    @Option(
+            names = "--rack",
+            paramLabel = "NAME",
+            description = "Read from an in-sync replica in this rack, where a partition has one (default: the leader).")
+    private @Nullable String rack;
+
     @Option(names = "--max", paramLabel = "N", description = "Stop after this many records.")
     private long max = Long.MAX_VALUE;
 
@@ -121,6 +127,10 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         properties.keySet().removeAll(Set.of("enable.auto.commit", "auto.commit.enable"));
         if (group != null) {
             properties.setProperty("group.id", group);
+        }
+        if (rack != null) {
+            properties.setProperty("client.rack", rack);
+            properties.setProperty("read.from", "nearest");
         }
         return ConsumerConfig.from(properties);
     }
