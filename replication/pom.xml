@@ -12,7 +12,7 @@
   <name>Tidemark replication</name>
   <description>Brokers, replication, the control plane and the clients</description>
   <properties>
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
     <test.c2.tag>c2</test.c2.tag>
     <test.c2.phase>test</test.c2.phase>
     <!-- Test support that other modules need at run time. Compiled as main code, packaged in a jar of its own. -->
