@@ -36,6 +36,10 @@
       <artifactId>tidemark-replication</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-statemachine</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.agrona</groupId>
       <artifactId>agrona</artifactId>
     </dependency>
@@ -70,6 +74,10 @@
       </resource>
       <resource>
         <directory>../../log-storage/src/main/java</directory>
+        <targetPath>mutant-sources</targetPath>
+      </resource>
+      <resource>
+        <directory>../../extras/statemachine/src/main/java</directory>
         <targetPath>mutant-sources</targetPath>
       </resource>
     </resources>

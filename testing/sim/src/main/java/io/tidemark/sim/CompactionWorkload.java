@@ -1,7 +1,6 @@
 package io.tidemark.sim;
 
 import io.tidemark.client.BackPressureException;
-import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.NewTopic;
@@ -20,7 +19,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,17 +53,7 @@ final class CompactionWorkload extends SimProcess {
         super(cluster.world(), new SimMachine(TOPIC), TOPIC);
         this.cluster = cluster;
         cluster.network().add(machine);
-        client = new SteppedClient(
-                cluster.brokers().stream().map(SimBroker::address).collect(Collectors.joining(",")),
-                ClientConfig.builder()
-                        .prefetchBytes(64 << 20)
-                        .connectTimeout(Duration.ofSeconds(2))
-                        .requestTimeout(Duration.ofSeconds(5))
-                        .build(),
-                cluster.network().factory(this),
-                world.nanoClock(machine),
-                world.epochClock(machine));
-        add(client.agent(), client::park).start();
+        client = startClient(cluster);
         createTopic();
         producer = client.producer(ProducerConfig.builder()
                 .batchBytes(1024)

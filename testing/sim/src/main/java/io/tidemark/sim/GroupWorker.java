@@ -1,6 +1,5 @@
 package io.tidemark.sim;
 
-import io.tidemark.client.ClientConfig;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
@@ -26,18 +25,7 @@ final class GroupWorker extends SimProcess {
         super(cluster.world(), machine, name);
         this.cluster = cluster;
         this.workload = workload;
-        SteppedClient client = new SteppedClient(
-                String.join(
-                        ",", cluster.brokers().stream().map(SimBroker::address).toList()),
-                ClientConfig.builder()
-                        .prefetchBytes(64 << 20)
-                        .connectTimeout(Duration.ofSeconds(2))
-                        .requestTimeout(Duration.ofSeconds(5))
-                        .build(),
-                cluster.network().factory(this),
-                world.nanoClock(machine),
-                world.epochClock(machine));
-        add(client.agent(), client::park).start();
+        SteppedClient client = startClient(cluster);
         consumer = client.consumer(ConsumerConfig.builder()
                 .groupId(GROUP)
                 .enableAutoCommit(false)

@@ -32,6 +32,7 @@ final class Scenarios {
             GrowthScenarios.class,
             IsrScenarios.class,
             LiveMoveScenarios.class,
+            MachineScenarios.class,
             MoveScenarios.class,
             OutageScenarios.class,
             PowerScenarios.class,

@@ -1,5 +1,8 @@
 package io.tidemark.sim;
 
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.internal.SteppedClient;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.concurrent.Agent;
@@ -97,6 +100,23 @@ class SimProcess {
         SimAgent added = new SimAgent(agent, park);
         agents.add(added);
         return added;
+    }
+
+    /** Starts a client that knows every broker's address, as an agent of this process. */
+    final SteppedClient startClient(SimCluster cluster) {
+        SteppedClient client = new SteppedClient(
+                String.join(
+                        ",", cluster.brokers().stream().map(SimBroker::address).toList()),
+                ClientConfig.builder()
+                        .prefetchBytes(64 << 20)
+                        .connectTimeout(Duration.ofSeconds(2))
+                        .requestTimeout(Duration.ofSeconds(5))
+                        .build(),
+                cluster.network().factory(this),
+                world.nanoClock(machine),
+                world.epochClock(machine));
+        add(client.agent(), client::park).start();
+        return client;
     }
 
     void wakeAll() {

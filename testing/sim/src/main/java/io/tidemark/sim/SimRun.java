@@ -141,6 +141,7 @@ final class SimRun {
         if (compaction != null) {
             compaction.work(new SplittableRandom(seed ^ 0x5eed0c01L));
         }
+        MachineWorkload machine = seed % 20 == 13 ? MachineWorkload.start(cluster, seed) : null;
         nemesis.plan(faults);
         cluster.clients().forEach(SimClient::work);
         if (seed % 10 == 9) {
@@ -160,6 +161,9 @@ final class SimRun {
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
         groups.finish();
+        if (machine != null) {
+            machine.finish();
+        }
         if (!cluster.commands().isEmpty()) {
             MoveEnd.moveWithoutFaults(cluster);
         }
