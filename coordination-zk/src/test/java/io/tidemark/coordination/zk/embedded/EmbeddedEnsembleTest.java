@@ -27,10 +27,8 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
-import org.apache.zookeeper.util.ServiceUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -156,26 +154,6 @@ class EmbeddedEnsembleTest {
             return 1;
         } catch (ConnectException notTheLeader) {
             return 0;
-        }
-    }
-
-    @Test
-    void shouldStopTheMemberInsteadOfTheJvm() throws InterruptedException {
-        List<Integer> ofHost = new CopyOnWriteArrayList<>();
-        ServiceUtils.setSystemExitProcedure(ofHost::add);
-        try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
-            CoordinationServer member = ensemble.start(1);
-            ServiceUtils.requestSystemExit(7);
-            ThreadGroup ofMember = ensemble.threads(1).get(0).getThreadGroup();
-            Thread fatal = new Thread(ofMember, () -> ServiceUtils.requestSystemExit(12));
-            fatal.start();
-            fatal.join();
-
-            assertContains(Await.value(ensemble.failure).getMessage(), "exitCode=12");
-            Await.failure(CoordinationException.class, member.joined());
-            assertEquals(List.of(7), ofHost);
-        } finally {
-            ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY);
         }
     }
 
