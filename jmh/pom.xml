@@ -42,6 +42,10 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-statemachine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-kafka</artifactId>
       <scope>runtime</scope>
     </dependency>

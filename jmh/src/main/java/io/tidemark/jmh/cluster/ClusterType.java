@@ -18,7 +18,8 @@ public enum ClusterType {
     /** Three broker JVMs, with the producer in the leader's. */
     TIDEMARK_EMBEDDED(null, Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
-    TIDEMARK_ONE_JVM(null, Option.FSYNC),
+    TIDEMARK_ONE_JVM(
+            null, Option.FSYNC, Option.COUNTER, Option.COUNTER_READ, Option.SHORT_HISTORY, Option.LONG_HISTORY),
     /** The same, with threads that yield briefly before they park. */
     TIDEMARK_YIELDING(null),
     /** Three broker JVMs and a JVM with Kafka's client. */
@@ -30,7 +31,7 @@ public enum ClusterType {
     /** The same on loopback, with every topic on one broker that has a slow disk. */
     KAFKA_SLOW_DISK("kafka", Option.COLD_READ),
     /** Three nodes in one JVM; tasks are applied at the leader. */
-    JRAFT("jraft", Option.FSYNC),
+    JRAFT("jraft", Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
     /** Three nodes in one JVM; the client reaches the leader through shared memory. */
     AERON("aeron", Option.YIELD);
 

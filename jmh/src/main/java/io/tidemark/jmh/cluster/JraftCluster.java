@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.RaftServiceFactory;
 import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.PeerId;
@@ -23,15 +24,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.IoUtil;
 
 /** Three SOFAJRaft nodes in this JVM. Each sample has its own group, so RocksDB does no work between samples. */
 final class JraftCluster implements RunningCluster {
-    /** Tasks in flight. JRaft rejects tasks when a ring is full. */
-    private static final int WINDOW = 16_384;
-
     private static final int ELECTION_TIMEOUT_MS = 30_000;
 
     private final List<PeerId> peers = new ArrayList<>();
@@ -63,32 +60,44 @@ final class JraftCluster implements RunningCluster {
             Path home = Files.createDirectories(directory.resolve(group).resolve("node-" + nodes.size()));
             NodeOptions options = new NodeOptions();
             options.setInitialConf(new Configuration(peers));
-            options.setFsm(new Acknowledger());
+            options.setFsm(new Acknowledger(load.option().isCounter()));
             options.setLogUri(home.resolve("log").toString());
             options.setRaftMetaUri(home.resolve("meta").toString());
             // The first node starts an election soon, and then sends heartbeats at the default interval.
             options.setElectionTimeoutMs(nodes.isEmpty() ? 300 : ELECTION_TIMEOUT_MS);
             options.getRaftOptions().setElectionHeartbeatFactor(3);
             options.getRaftOptions().setMaxElectionDelayMs(10);
-            options.getRaftOptions().setSync(load.option() == Load.Option.FSYNC);
+            options.getRaftOptions()
+                    .setSync(load.option() == Load.Option.FSYNC || load.option().isCounter());
             options.getRaftOptions().setApplyBatch(256);
-            options.getRaftOptions().setDisruptorBufferSize(2 * WINDOW);
+            options.getRaftOptions().setDisruptorBufferSize(2 * Window.SIZE);
             options.getRaftOptions().setOpenStatistics(false);
             nodes.add(RaftServiceFactory.createAndInitRaftNode(group, peer, options));
         }
 
         Startup.await("a JRaft leader", () -> nodes.stream().anyMatch(Node::isLeader));
         nodes.get(0).resetElectionTimeoutMs(ELECTION_TIMEOUT_MS);
-        GroupSender sender = new GroupSender(nodes, load.newValue(), onCommit);
-        sender.sendAndWait();
+        GroupSender sender = new GroupSender(nodes, load, onCommit);
+        sender.applyAndWait();
         sender.committed.set(0);
         return sender;
     }
 
     private static final class Acknowledger extends StateMachineAdapter {
+        private final boolean isCounter;
+        private volatile long value;
+
+        Acknowledger(boolean isCounter) {
+            this.isCounter = isCounter;
+        }
+
         @Override
         public void onApply(Iterator entries) {
             for (; entries.hasNext(); entries.next()) {
+                if (isCounter) {
+                    long next = value + entries.getData().duplicate().getLong();
+                    value = next;
+                }
                 if (entries.done() != null) {
                     entries.done().run(Status.OK());
                 }
@@ -97,21 +106,25 @@ final class JraftCluster implements RunningCluster {
     }
 
     private final class GroupSender implements Sender {
-        private final Semaphore window = new Semaphore(WINDOW);
+        /** JRaft rejects tasks when a ring is full. */
+        private final Window window = new Window();
+
         private final AtomicLong committed = new AtomicLong();
         private final List<Node> nodes;
         private final Node leader;
         private final byte[] value;
         private final Closure done;
+        private final boolean isReading;
 
-        GroupSender(List<Node> nodes, byte[] value, Runnable onCommit) {
+        GroupSender(List<Node> nodes, Load load, Runnable onCommit) {
             this.nodes = nodes;
-            this.value = value;
+            value = load.option().isCounter() ? ReplicatedCounter.encode(1) : load.newValue();
+            isReading = load.option() == Load.Option.COUNTER_READ;
             leader = nodes.stream().filter(Node::isLeader).findAny().orElseThrow();
             done = status -> {
                 count(status);
                 onCommit.run();
-                window.release();
+                window.leave();
             };
         }
 
@@ -123,16 +136,27 @@ final class JraftCluster implements RunningCluster {
 
         @Override
         public void send() throws InterruptedException {
-            if (!window.tryAcquire()) {
-                // Waiting for several slots avoids one wake-up per task.
-                window.acquire(WINDOW / 16);
-                window.release(WINDOW / 16 - 1);
-            }
+            window.enter();
             leader.apply(new Task(ByteBuffer.wrap(value), done));
         }
 
         @Override
         public void sendAndWait() {
+            if (!isReading) {
+                applyAndWait();
+                return;
+            }
+            CompletableFuture<Status> result = new CompletableFuture<>();
+            leader.readIndex(new byte[0], new ReadIndexClosure() {
+                @Override
+                public void run(Status status, long index, byte[] context) {
+                    result.complete(status);
+                }
+            });
+            count(result.join());
+        }
+
+        private void applyAndWait() {
             CompletableFuture<Status> result = new CompletableFuture<>();
             leader.apply(new Task(ByteBuffer.wrap(value), result::complete));
             count(result.join());
@@ -140,8 +164,7 @@ final class JraftCluster implements RunningCluster {
 
         @Override
         public void flush() throws InterruptedException {
-            window.acquire(WINDOW);
-            window.release(WINDOW);
+            window.awaitEmpty();
         }
 
         @Override

@@ -36,7 +36,24 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         /** The records are written first, and the sample reads them from disk at 100 MB/s. With a probe. */
         COLD_READ,
         /** Tidemark: the producer has a client of its own, so that it does not queue behind another load. */
-        OWN_CLIENT;
+        OWN_CLIENT,
+        /** Each record increments a replicated counter and gets its value. Replicas fsync before they acknowledge. */
+        COUNTER,
+        /** Linearizable reads of such a counter. */
+        COUNTER_READ,
+        /** Tidemark: a host of such a counter restarts after 555,000 commands. */
+        SHORT_HISTORY,
+        /** The same after ten times the commands. */
+        LONG_HISTORY;
+
+        boolean isCounter() {
+            return compareTo(COUNTER) >= 0;
+        }
+
+        /** Returns the number of commands before a restart, or 0 if there is none. */
+        long history() {
+            return this == SHORT_HISTORY ? 555_000 : this == LONG_HISTORY ? 5_550_000 : 0;
+        }
 
         boolean hasProbe() {
             return this == RETENTION || this == GZIP || this == COLD_READ;

@@ -14,7 +14,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Takes one sample. Its metrics are {@code rate} in records per second, or {@code p50} and {@code p99} in µs. A load
- * with a probe adds {@code probe-p50} and {@code probe-p99}.
+ * with a probe adds {@code probe-p50} and {@code probe-p99}. One with a history has only {@code restart}, in ms.
  */
 final class LoadGenerator {
     private static final int RECORDS_PER_CLOCK_READ = 256;
@@ -54,6 +54,9 @@ final class LoadGenerator {
 
     private Map<String, Double> send() throws Exception {
         startNs = System.nanoTime();
+        if (load.option().history() > 0) {
+            return restart();
+        }
         return load.isScheduled() ? scheduled() : load.pace() == Pace.THROUGHPUT ? throughput() : oneInFlight();
     }
 
@@ -72,6 +75,16 @@ final class LoadGenerator {
         Map<String, Double> metrics = new HashMap<>(rate(sent));
         metrics.putAll(sender.latencyUnderLoad());
         return metrics;
+    }
+
+    private Map<String, Double> restart() throws Exception {
+        while (sent < load.option().history()) {
+            sendBurst();
+        }
+        sender.flush();
+        long stoppedNs = System.nanoTime();
+        sender.restart();
+        return Map.of("restart", (System.nanoTime() - stoppedNs) / 1e6);
     }
 
     private void sendBurst() throws Exception {

@@ -44,6 +44,12 @@ interface RunningCluster {
                     "this system has no reader: class=" + getClass().getName());
         }
 
+        /** After a flush: replaces the counter's host with an empty one, and returns when that has served a read. */
+        default void restart() {
+            throw new UnsupportedOperationException(
+                    "this system is not restarted: class=" + getClass().getName());
+        }
+
         /** Frees the sample's resources, and returns how many of its records committed. */
         long finish() throws Exception;
     }

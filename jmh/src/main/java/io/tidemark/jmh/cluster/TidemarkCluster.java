@@ -34,6 +34,7 @@ final class TidemarkCluster implements RunningCluster {
     private static final Duration IDLE_YIELD = Duration.ofNanos(200_000);
 
     private final Site site;
+    private final List<Broker> local;
     private final Client client;
     private final Supplier<Client> connector;
     private final boolean isEmbedded;
@@ -52,7 +53,7 @@ final class TidemarkCluster implements RunningCluster {
         for (int id = localBrokers; id < Startup.NODES; id++) {
             Jvm.startNode(directory, TidemarkCluster.class, arguments(site, coordination, id));
         }
-        List<Broker> local = IntStream.range(0, localBrokers)
+        local = IntStream.range(0, localBrokers)
                 .mapToObj(id -> start(arguments(site, coordination, id), idleYield))
                 .toList();
         Startup.await(
@@ -130,6 +131,9 @@ final class TidemarkCluster implements RunningCluster {
     @Override
     public Sender open(Load load, Runnable onCommit) {
         String topic = "bench-" + topics++;
+        if (load.option().isCounter()) {
+            return new ReplicatedCounter(topic, local, client.admin(), load);
+        }
         boolean isFsynced = load.option() == Load.Option.FSYNC;
         NewTopic.Builder created = NewTopic.builder(topic)
                 .assignment(site.assignment(load.partitions(), isEmbedded))

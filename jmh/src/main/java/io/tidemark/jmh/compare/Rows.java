@@ -34,6 +34,7 @@ final class Rows {
         tls();
         latency();
         fsynced();
+        stateMachine();
         appends();
         scans();
         reads();
@@ -261,11 +262,37 @@ final class Rows {
     }
 
     private static Figure[] fsyncedPair(Pace pace, String metric) {
-        Load load = new Load(pace, 100, 1, Option.FSYNC);
+        return jraftPair(new Load(pace, 100, 1, Option.FSYNC), metric);
+    }
+
+    private static Figure[] jraftPair(Load load, String metric) {
         return new Figure[] {
             cluster(TIDEMARK, ClusterType.TIDEMARK_ONE_JVM, load, metric),
             cluster("JRaft", ClusterType.JRAFT, load, metric)
         };
+    }
+
+    private void stateMachine() {
+        section = "A replicated counter";
+        Load full = new Load(Pace.THROUGHPUT, Long.BYTES, 1, Option.COUNTER);
+        add("counter-rate", "Commands at full load", "commands/s", Kind.RATE, 3.0, jraftPair(full, "rate"));
+        Load single = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER);
+        add("counter-submit", "One command in flight, p50", "µs", Kind.TIME, 1.0, jraftPair(single, "p50"));
+        Load read = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER_READ);
+        add("counter-read", "Linearizable read, p50", "µs", Kind.TIME, 1.0, jraftPair(read, "p50"));
+        add(
+                "counter-restart",
+                "Restart of a host after 5,550,000 commands",
+                "ms",
+                Kind.COST,
+                1.2,
+                restart(TIDEMARK, Option.LONG_HISTORY),
+                restart("a tenth of the commands", Option.SHORT_HISTORY));
+    }
+
+    private static Figure restart(String label, Option history) {
+        Load load = new Load(Pace.THROUGHPUT, Long.BYTES, 1, history);
+        return cluster(label, ClusterType.TIDEMARK_ONE_JVM, load, "restart");
     }
 
     private void appends() {
