@@ -57,7 +57,7 @@ class ArchitectureTest {
                         .distinct()
                         .filter(name -> name.matches("io.tidemark.(?!(kafka|log|log.io|coordination)$).*"))
                         .filter(name ->
-                                !module.contains(name + ";") && !module.contains(name + " to io.tidemark.kafka;"))
+                                !module.contains(name + ";") && !module.contains(name + " to io.tidemark.kafka"))
                         .toList());
     }
 }
