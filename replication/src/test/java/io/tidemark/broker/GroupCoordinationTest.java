@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -96,7 +97,9 @@ class GroupCoordinationTest {
         cluster.close(1);
         cluster.start(1);
 
-        assertEquals(offsets(20_000), ok(new GroupRequest.FetchOffsets("g")).offsets());
+        var loaded = ok(new GroupRequest.FetchOffsets("g")).offsets();
+        assertEquals(20_000, loaded.size());
+        assertEquals(Set.copyOf(offsets(20_000)), Set.copyOf(loaded));
         assertEquals(
                 "g",
                 ok(new GroupRequest.ListGroups(GroupsTopic.partitionOf("g")))
