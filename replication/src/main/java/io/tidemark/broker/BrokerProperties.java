@@ -138,7 +138,7 @@ final class BrokerProperties {
                 setters.put(setting.key(), setting::parseInto);
             }
         }
-        for (String name : TopicConfig.NAMES) {
+        for (String name : TopicConfig.VERSION_1_NAMES) {
             setters.putIfAbsent(name, (builder, text) -> builder.topicDefault(name, text));
         }
         // These keys each set one component of a nested configuration.

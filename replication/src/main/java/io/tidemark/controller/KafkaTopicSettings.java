@@ -38,19 +38,8 @@ public final class KafkaTopicSettings {
     private static final Map<String, String> BROKER_KEYS = Map.of(
             FLUSH_MS, "flush.interval.ms", MAX_MESSAGE_BYTES, "batch.bytes.max", TIMESTAMP_TYPE, "timestamp.type");
     /** Features that Tidemark lacks, with the value that disables each. */
-    private static final Map<String, String> DISABLED = Map.of(
-            "remote.storage.enable",
-            "false",
-            "local.retention.ms",
-            "-2",
-            "local.retention.bytes",
-            "-2",
-            "message.timestamp.difference.max.ms",
-            UNLIMITED,
-            "message.timestamp.before.max.ms",
-            UNLIMITED,
-            "message.timestamp.after.max.ms",
-            UNLIMITED);
+    private static final Map<String, String> DISABLED =
+            Map.of("remote.storage.enable", "false", "local.retention.ms", "-2", "local.retention.bytes", "-2");
 
     private KafkaTopicSettings() {}
 
@@ -69,6 +58,7 @@ public final class KafkaTopicSettings {
         rename(own, FLUSH_MESSAGES, AlterTopic.DURABILITY, KafkaTopicSettings::durability);
         Map<String, String> fixed = new TreeMap<>(DISABLED);
         fixed.putAll(brokerWide);
+        fixed.keySet().removeAll(TopicConfig.NAMES);
         fixed.forEach((name, actual) -> {
             String text = own.remove(name);
             if (text != null && !text.isEmpty() && !text.equalsIgnoreCase(actual)) {

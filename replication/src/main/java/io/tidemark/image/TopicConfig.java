@@ -5,9 +5,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A topic's overrides of the broker defaults.
@@ -26,7 +28,15 @@ public record TopicConfig(Map<String, String> overrides) {
     public static final String MAX_COMPACTION_LAG_MS = "max.compaction.lag.ms";
     public static final String SEGMENT_BYTES = "segment.bytes";
     public static final String SEGMENT_MS = "segment.ms";
-    public static final List<String> NAMES = List.of(
+    public static final String MAX_MESSAGE_BYTES = "max.message.bytes";
+    public static final String TIMESTAMP_TYPE = "message.timestamp.type";
+    public static final String TIMESTAMP_BEFORE_MAX_MS = "message.timestamp.before.max.ms";
+    public static final String TIMESTAMP_AFTER_MAX_MS = "message.timestamp.after.max.ms";
+    public static final String TIMESTAMP_DIFFERENCE_MAX_MS = "message.timestamp.difference.max.ms";
+    public static final String CREATE_TIME = "CreateTime";
+    public static final String LOG_APPEND_TIME = "LogAppendTime";
+    /** The settings that brokers of version 1 know. A broker can have a default for each of them. */
+    public static final List<String> VERSION_1_NAMES = List.of(
             RETENTION_BYTES,
             RETENTION_MS,
             UNCLEAN_ELECTION,
@@ -37,6 +47,16 @@ public record TopicConfig(Map<String, String> overrides) {
             MAX_COMPACTION_LAG_MS,
             SEGMENT_BYTES,
             SEGMENT_MS);
+
+    public static final List<String> NAMES = Stream.concat(
+                    VERSION_1_NAMES.stream(),
+                    Stream.of(
+                            MAX_MESSAGE_BYTES,
+                            TIMESTAMP_TYPE,
+                            TIMESTAMP_BEFORE_MAX_MS,
+                            TIMESTAMP_AFTER_MAX_MS,
+                            TIMESTAMP_DIFFERENCE_MAX_MS))
+            .toList();
     public static final TopicConfig DEFAULT = new TopicConfig(Map.of());
 
     private static final List<String> VERSION_0_NAMES = List.of(RETENTION_BYTES, RETENTION_MS, UNCLEAN_ELECTION);
@@ -99,6 +119,33 @@ public record TopicConfig(Map<String, String> overrides) {
         return hasRetention() ? number(RETENTION_BYTES) : OptionalLong.of(NO_LIMIT);
     }
 
+    /** Returns the size of the largest batch that the leader accepts, or empty for the broker's limit. */
+    public OptionalLong maxMessageBytes() {
+        return number(MAX_MESSAGE_BYTES);
+    }
+
+    /** Returns whether the leader replaces timestamps with its own time, or empty for the broker's choice. */
+    public Optional<Boolean> usesAppendTime() {
+        return Optional.ofNullable(overrides.get(TIMESTAMP_TYPE)).map(LOG_APPEND_TIME::equals);
+    }
+
+    /** Returns how old a timestamp may be: {@code Long.MAX_VALUE} for no limit, or empty for the broker's. */
+    public OptionalLong timestampBeforeMaxMs() {
+        return timestampLimit(TIMESTAMP_BEFORE_MAX_MS);
+    }
+
+    /** Returns how far ahead a timestamp may be: {@code Long.MAX_VALUE} for no limit, or empty for the broker's. */
+    public OptionalLong timestampAfterMaxMs() {
+        return timestampLimit(TIMESTAMP_AFTER_MAX_MS);
+    }
+
+    /** As in Kafka 3.6 to 3.9, the limit for both directions applies where a direction has none of its own. */
+    private OptionalLong timestampLimit(String name) {
+        OptionalLong own = number(name);
+        OptionalLong both = number(TIMESTAMP_DIFFERENCE_MAX_MS);
+        return both.isPresent() && own.orElse(Long.MAX_VALUE) == Long.MAX_VALUE ? both : own;
+    }
+
     public boolean isUncleanElectionAllowed() {
         return overrides.containsKey(UNCLEAN_ELECTION);
     }
@@ -119,7 +166,7 @@ public record TopicConfig(Map<String, String> overrides) {
 
     /** Returns the oldest schema version whose brokers know all of these overrides. */
     public int sinceVersion() {
-        if (keepsAllRecords()) {
+        if (keepsAllRecords() || !VERSION_1_NAMES.containsAll(overrides.keySet())) {
             return 2;
         }
         return VERSION_0_NAMES.containsAll(overrides.keySet()) ? 0 : 1;
@@ -136,8 +183,20 @@ public record TopicConfig(Map<String, String> overrides) {
             case UNCLEAN_ELECTION -> flag(name, text);
             case CLEANUP_POLICY -> policy(text);
             case MIN_CLEANABLE_DIRTY_RATIO -> ratio(name, text);
+            case MAX_MESSAGE_BYTES -> whole(name, text, 0, Integer.MAX_VALUE, false);
+            case TIMESTAMP_TYPE -> timestampType(text);
+            case TIMESTAMP_BEFORE_MAX_MS, TIMESTAMP_AFTER_MAX_MS, TIMESTAMP_DIFFERENCE_MAX_MS ->
+                whole(name, text, 0, Long.MAX_VALUE, false);
             default -> "";
         };
+    }
+
+    private static String timestampType(String text) {
+        return Stream.of(CREATE_TIME, LOG_APPEND_TIME)
+                .filter(text::equalsIgnoreCase)
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("unknown timestamp type: " + TIMESTAMP_TYPE + "=" + text
+                        + "; choose CreateTime or LogAppendTime"));
     }
 
     private static String whole(String name, String text, long first, long last, boolean mayBeUnlimited) {
