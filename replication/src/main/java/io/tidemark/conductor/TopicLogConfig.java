@@ -4,7 +4,6 @@ import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
-import io.tidemark.log.TimestampType;
 import java.time.Duration;
 import java.util.Map;
 
@@ -40,9 +39,6 @@ public final class TopicLogConfig {
         topic.number(TopicConfig.MIN_COMPACTION_LAG_MS).ifPresent(ms -> log.compactionLagMin(duration(ms)));
         topic.number(TopicConfig.MAX_COMPACTION_LAG_MS).ifPresent(ms -> log.compactionLagMax(duration(ms)));
         topic.number(TopicConfig.SEGMENT_MS).ifPresent(ms -> log.segmentAge(duration(ms)));
-        topic.usesAppendTime()
-                .ifPresent(isAppendTime ->
-                        log.timestampType(isAppendTime ? TimestampType.APPEND_TIME : TimestampType.CREATE_TIME));
         int segmentBytes = (int) topic.number(TopicConfig.SEGMENT_BYTES).orElse(defaults.segmentBytes());
         // The lower batch limit only makes the configuration valid: an open log keeps the limit it was opened with.
         return log.segmentBytes(segmentBytes)
