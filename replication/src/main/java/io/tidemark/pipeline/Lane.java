@@ -360,6 +360,8 @@ final class Lane {
         long endOffset = target == null ? -1 : target.log.logEndOffset();
         try {
             append.onEvent(event);
+            // On a slow disk, a duty cycle that rolls many segments can last longer than the session TTL.
+            ring.moved();
             restart.afterAppend(event);
         } catch (OutOfMemoryError | StackOverflowError | LinkageError e) {
             if (target != null && target.log.logEndOffset() == endOffset) {

@@ -169,7 +169,7 @@ public final class LaneProxy implements LocalLane {
         return event != null && publish(event);
     }
 
-    /** Returns a counter that increases with every duty cycle. */
+    /** Returns a counter that increases with every duty cycle and every event. */
     public long moves() {
         return ring.moves();
     }

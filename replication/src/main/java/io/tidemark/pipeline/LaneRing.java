@@ -46,7 +46,7 @@ final class LaneRing {
         return ring.hasAvailableCapacity(ring.getBufferSize() / 2 + 1);
     }
 
-    /** Counts a duty cycle. Lane's thread only. */
+    /** Counts a duty cycle or an event. Lane's thread only. */
     void moved() {
         moves.lazySet(moves.getPlain() + 1);
     }

@@ -283,4 +283,20 @@ class LaneSyncTest extends LaneFixture {
             node.stop();
         }
     }
+
+    // A roll can wait for an fsync. The watchdog must not take many such appends in one duty cycle for a stall.
+    @Test
+    void shouldReportProgressForEachAppendOfOneDutyCycle() {
+        PartitionId pid = three();
+        LaneNode leader = cluster.node(1);
+        for (int i = 0; i < 4; i++) {
+            client.produce(pid, 0, LEADER, "a");
+        }
+        long before = leader.proxy().moves();
+
+        leader.agent().doWork();
+
+        assertEquals(4, leader.log(pid).logEndOffset());
+        assertTrue(leader.proxy().moves() - before >= 4);
+    }
 }

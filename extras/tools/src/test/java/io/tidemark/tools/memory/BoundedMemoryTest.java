@@ -56,7 +56,7 @@ class BoundedMemoryTest {
         assertEquals(List.of(), errorsOf("broker"), broker::tail);
         assertEquals(List.of(), errorsOf("client"), client::tail);
         assertTrue(broker.isAlive(), broker::tail);
-        assertTrue(hasEnded && output.lines().anyMatch(LoadMain.PASSED::equals), client::tail);
+        assertTrue(hasEnded && output.lines().anyMatch(LoadMain.PASSED::equals), () -> withoutFrames(output));
     }
 
     /** The first argument of each process is the directory in which it reports its resource usage. */
@@ -77,5 +77,10 @@ class BoundedMemoryTest {
                     .limit(5)
                     .toList();
         }
+    }
+
+    /** The end of a stack trace would hide the messages. */
+    private static String withoutFrames(String output) {
+        return output.replaceAll("(?m)^\tat .*\\R", "");
     }
 }
