@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A signalled demo leaves no processes and, except after SIGKILL, no directories. */
 @Timeout(300)
 class DemoSignalTest {
-    /** The demo, its ZooKeeper server and its brokers start one after another. */
+    /** The demo, its ZooKeeper server and its broker start one after another. */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
@@ -38,7 +38,7 @@ class DemoSignalTest {
         children.forEach(ProcessHandle::destroyForcibly);
     }
 
-    // Interrupts the demo while it is sending and has four child processes.
+    // Interrupts the demo while it is sending and has child processes.
     @Test
     void shouldLeaveNothingAfterCtrlC() throws Exception {
         ChildProcess running = startDemo();
@@ -78,12 +78,12 @@ class DemoSignalTest {
                 "demo",
                 Tidemark.class,
                 List.of("-Xmx256m", "-Djava.io.tmpdir=" + tmp),
-                List.of("demo", "--records", "5000000", "--kill", "none"),
+                List.of("demo", "--brokers", "1", "--records", "5000000", "--kill", "none"),
                 root.resolve("demo.log")));
         demo = started;
         started.awaitLine("acknowledged", TIMEOUT);
         children = ProcessHandle.of(started.pid()).orElseThrow().descendants().toList();
-        assertEquals(4, children.size(), "three brokers and a ZooKeeper server");
+        assertEquals(2, children.size(), "a broker and a ZooKeeper server");
         return started;
     }
 

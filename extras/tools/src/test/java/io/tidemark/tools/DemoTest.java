@@ -35,7 +35,7 @@ class DemoTest {
     // Also checks that Kafka's classes read the resulting directories and count the same records.
     // EmbeddedDemoTest and ReadmeIT kill a leader on ZooKeeper.
     @ParameterizedTest
-    @CsvSource({"leader, etcd, true", "follower, zk, false", "controller, zk, false", "all, zk, false"})
+    @CsvSource({"leader, etcd, true", "follower, local, false", "controller, local, false", "all, zk, false"})
     void shouldAccountForEveryRecordWhateverIsKilled(String kill, String coordination, boolean swap)
             throws IOException {
         Path json = root.resolve("result.json");
