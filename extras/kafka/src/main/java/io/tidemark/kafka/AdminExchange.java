@@ -36,12 +36,17 @@ final class AdminExchange {
     private final BrokerView broker;
     private final KafkaCall call;
     private final int timeoutMs;
+
+    /** Without a timeout, a request still gets the controller's decision, but waits for no other broker. */
+    private final int brokerWaitMs;
+
     private final long startNs;
 
     AdminExchange(BrokerView broker, KafkaCall call, int timeoutMs) {
         this.broker = broker;
         this.call = call;
         this.timeoutMs = timeoutMs > 0 ? timeoutMs : DEFAULT_TIMEOUT_MS;
+        this.brokerWaitMs = Math.max(0, timeoutMs);
         this.startNs = broker.nowNs();
     }
 
@@ -106,12 +111,12 @@ final class AdminExchange {
     AdminCommand command(
             AdminOperation operation, String topic, Map<String, String> settings, List<AdminCommand.Target> targets) {
         return new AdminCommand(
-                operation.code(), Math.min(timeoutMs / 2, REPLICA_WAIT_MAX_MS), topic, settings, targets);
+                operation.code(), Math.min(brokerWaitMs / 2, REPLICA_WAIT_MAX_MS), topic, settings, targets);
     }
 
     /** Lets the controller wait for missing brokers for half of the time that the request has left. */
     AdminCommand awaitingBrokers(AdminCommand command) {
-        long leftMs = timeoutMs - TimeUnit.NANOSECONDS.toMillis(broker.nowNs() - startNs);
+        long leftMs = brokerWaitMs - TimeUnit.NANOSECONDS.toMillis(broker.nowNs() - startNs);
         return new AdminCommand(
                 command.operation(),
                 (int) Math.max(0, leftMs / 2),

@@ -21,10 +21,14 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPa
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Raises log start offsets, and replies once every in-sync replica has done so. */
+/**
+ * Raises log start offsets, and replies once every in-sync replica has done so. As in Kafka, the request's timeout
+ * limits only the wait for followers, so it can be 0.
+ */
 final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsRequestData> {
     private static final long POLL_MS = 20;
     private static final long FOLLOWER_TIMEOUT_MS = 5_000;
+    private static final long LEADER_GRACE_NS = TimeUnit.SECONDS.toNanos(15);
 
     private final BrokerView broker;
 
@@ -36,7 +40,7 @@ final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsRequestData>
     public void handle(DeleteRecordsRequestData request, KafkaCall call) {
         DeleteRecordsResponseData response = new DeleteRecordsResponseData();
         GatheredReply gathered = new GatheredReply(call, response);
-        long deadlineNs = broker.nowNs() + TimeUnit.MILLISECONDS.toNanos(request.timeoutMs());
+        long deadlineNs = broker.nowNs() + TimeUnit.MILLISECONDS.toNanos(Math.max(0, request.timeoutMs()));
         for (DeleteRecordsTopic wanted : request.topics()) {
             RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.ADMIN, wanted.name());
             // The reply's collections take quadratic time for repeated keys, so each key is added once.
@@ -109,7 +113,7 @@ final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsRequestData>
             beforeOffset = reply.beforeOffset();
             result.setLowWatermark(reply.logStartOffset());
             if (reply.logStartOffset() < beforeOffset) {
-                retry();
+                retryUntil(deadlineNs + LEADER_GRACE_NS);
             } else {
                 askNextFollower();
             }
@@ -135,20 +139,22 @@ final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsRequestData>
                     encode(0),
                     FOLLOWER_TIMEOUT_MS,
                     frame -> onFollowerReply(follower.broker(), frame),
-                    this::retry);
+                    () -> retryUntil(deadlineNs));
         }
 
         private void onFollowerReply(int follower, Frame frame) {
-            if (decode(frame).logStartOffset() < beforeOffset) {
-                retry();
+            long logStartOffset = decode(frame).logStartOffset();
+            if (logStartOffset < beforeOffset) {
+                result.setLowWatermark(logStartOffset);
+                retryUntil(deadlineNs);
             } else {
                 confirmed.add(follower);
                 askNextFollower();
             }
         }
 
-        private void retry() {
-            if (broker.nowNs() - deadlineNs >= 0) {
+        private void retryUntil(long limitNs) {
+            if (broker.nowNs() - limitNs >= 0) {
                 finish(Errors.REQUEST_TIMED_OUT);
             } else {
                 session.schedule(POLL_MS, this::askLeader);
