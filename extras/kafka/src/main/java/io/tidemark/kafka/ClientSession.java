@@ -66,6 +66,15 @@ final class ClientSession {
         return caller == null || caller.maySee(type, name);
     }
 
+    /** Returns whether {@link #check} would pass. Logs no denial. */
+    boolean may(Right right, ResourceType type, String name) {
+        return caller == null || caller.may(right, type, name);
+    }
+
+    boolean hasAllRights() {
+        return caller == null;
+    }
+
     /** Returns null if the client has the right. Otherwise logs the denial and returns its text. */
     @Nullable
     String check(Right right, ResourceType type, String name) {

@@ -24,6 +24,9 @@ final class DescribeClusterHandler implements ApiHandler<DescribeClusterRequestD
                     .setErrorMessage("Tidemark has no controller endpoints; use bootstrap.servers"));
             return;
         }
+        if (request.includeClusterAuthorizedOperations()) {
+            reply.setClusterAuthorizedOperations(KafkaOperations.authorizedOnCluster(call.session()));
+        }
         ClusterImage image = broker.image();
         for (BrokerView.Node node : broker.nodes(image)) {
             reply.brokers()

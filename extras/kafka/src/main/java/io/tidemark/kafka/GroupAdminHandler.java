@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import io.tidemark.security.ResourceType;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -71,7 +72,12 @@ final class GroupAdminHandler {
                 new LinkedHashSet<>(request.groups()),
                 (group, done) -> router.send(call, new GroupRequest.Describe(group), reply -> {
                     call.retain(reply.withOffsets(List.of()).estimatedBytes());
-                    done.accept(described(reply).setGroupId(group));
+                    DescribedGroup described = described(reply).setGroupId(group);
+                    if (request.includeAuthorizedOperations() && described.errorCode() == Errors.NONE.code()) {
+                        described.setAuthorizedOperations(
+                                KafkaOperations.authorized(call.session(), ResourceType.GROUP, group));
+                    }
+                    done.accept(described);
                 }),
                 groups -> call.reply(new DescribeGroupsResponseData().setGroups(groups)));
     }

@@ -12,7 +12,6 @@ import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.GroupsTopic;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -47,7 +46,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
     @Override
     public void handle(MetadataRequestData request, KafkaCall call) {
         ClusterImage image = broker.image();
-        Lookup lookup = new Lookup(call);
+        Lookup lookup = new Lookup(request, call);
         if (request.topics() == null || (call.version() == 0 && request.topics().isEmpty())) {
             for (TopicState topic : image.topics()) {
                 if (call.session().maySee(ResourceType.TOPIC, topic.name())) {
@@ -71,12 +70,16 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
 
     /** The topics of one request, without duplicates, which would multiply the size of the reply. */
     private final class Lookup {
+        private final boolean withTopicOperations;
+        private final boolean withClusterOperations;
         private final KafkaCall call;
         private final Map<String, Errors> errorIfMissing = new LinkedHashMap<>();
         private final Map<Object, MetadataResponseTopic> rejected = new LinkedHashMap<>();
         private int creations;
 
-        Lookup(KafkaCall call) {
+        Lookup(MetadataRequestData request, KafkaCall call) {
+            this.withTopicOperations = request.includeTopicAuthorizedOperations();
+            this.withClusterOperations = request.includeClusterAuthorizedOperations();
             this.call = call;
         }
 
@@ -101,7 +104,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
                 rejected.put(name, failure(name, Errors.INVALID_TOPIC_EXCEPTION));
             } else if (!mayDescribe(name)) {
                 rejected.put(name, failure(name, Errors.TOPIC_AUTHORIZATION_FAILED));
-            } else if (mayCreate && image.topic(name).isEmpty() && !name.equals(GroupsTopic.NAME)) {
+            } else if (mayCreate && image.topic(name).isEmpty() && !InternalTopicNames.contains(name)) {
                 errorIfMissing.put(name, Errors.LEADER_NOT_AVAILABLE);
                 if (creations < CREATIONS_MAX) {
                     create(name);
@@ -161,8 +164,21 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
             }
             errorIfMissing.forEach((name, error) -> reply.topics()
                     .add(image.topic(name).map(topic -> describe(image, topic)).orElseGet(() -> failure(name, error))));
+            addAuthorizedOperations(reply);
             reply.topics().addAll(rejected.values());
             call.reply(reply);
+        }
+
+        private void addAuthorizedOperations(MetadataResponseData reply) {
+            if (withClusterOperations) {
+                reply.setClusterAuthorizedOperations(KafkaOperations.authorizedOnCluster(call.session()));
+            }
+            if (withTopicOperations) {
+                for (MetadataResponseTopic topic : reply.topics()) {
+                    topic.setTopicAuthorizedOperations(
+                            KafkaOperations.authorized(call.session(), ResourceType.TOPIC, topic.name()));
+                }
+            }
         }
     }
 

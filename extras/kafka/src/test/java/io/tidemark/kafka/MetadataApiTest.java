@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -162,6 +163,33 @@ class MetadataApiTest {
                     "the topic",
                     () -> topic(broker, request("new" + broker)).partitions().size() == 5);
         }
+    }
+
+    @Test
+    void shouldNotCreateKafkasInternalTopicsByUse() {
+        for (String name :
+                List.of("__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata")) {
+            assertEquals(
+                    Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                    topic(1, request(name)).errorCode());
+        }
+        for (String name : List.of("_schemas", "__debezium-heartbeat.x")) {
+            KafkaFixture.await(name, () -> topic(1, request(name)).errorCode() == Errors.NONE.code());
+        }
+    }
+
+    @Test
+    void shouldServeAnExistingTopicWithTheNameOfAnInternalOne() {
+        String name = "__remote_log_metadata";
+        cluster.client()
+                .admin()
+                .createTopic(
+                        NewTopic.builder(name).assignment(List.of(List.of(1))).build());
+        KafkaFixture.await(name, () -> topic(1, request(name)).errorCode() == Errors.NONE.code());
+        assertFalse(topic(1, request(name)).isInternal());
+        cluster.client().admin().deleteTopic(name);
+        KafkaFixture.await(
+                "the deletion", () -> topic(1, request(name)).errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
     }
 
     @Test

@@ -29,15 +29,17 @@ public final class Caller {
         return allows(Right.DESCRIBE, type, name);
     }
 
+    /** Returns whether {@link #check} would pass. Logs no denial. */
+    public boolean may(Right right, ResourceType type, String name) {
+        return allows(right, type, name) && !lacksClusterRight(right, type, name);
+    }
+
     /** Returns null if the caller has the right. Otherwise logs the denial and returns its text. */
     public @Nullable String check(Right right, ResourceType type, String name) {
         String denial;
         if (!allows(right, type, name)) {
             denial = Denials.text(principal, right, type, name);
-        } else if (right != Right.DESCRIBE
-                && isGroupsTopic(type, name)
-                && !allows(Right.ADMIN, ResourceType.CLUSTER, "")) {
-            // Otherwise a rule for all topics would expose every group.
+        } else if (lacksClusterRight(right, type, name)) {
             denial =
                     Denials.text(principal, right, type, name) + "; the internal topic also needs ADMIN on the cluster";
         } else {
@@ -45,6 +47,11 @@ public final class Caller {
         }
         log.onDenied(denial, peer);
         return denial;
+    }
+
+    /** Without this check, a rule for all topics would expose every group. */
+    private boolean lacksClusterRight(Right right, ResourceType type, String name) {
+        return right != Right.DESCRIBE && isGroupsTopic(type, name) && !allows(Right.ADMIN, ResourceType.CLUSTER, "");
     }
 
     private static boolean isGroupsTopic(ResourceType type, String name) {

@@ -1,0 +1,141 @@
+package io.tidemark.kafka;
+
+import static org.apache.kafka.common.acl.AclOperation.ALTER;
+import static org.apache.kafka.common.acl.AclOperation.ALTER_CONFIGS;
+import static org.apache.kafka.common.acl.AclOperation.CREATE;
+import static org.apache.kafka.common.acl.AclOperation.DELETE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
+import static org.apache.kafka.common.acl.AclOperation.IDEMPOTENT_WRITE;
+import static org.apache.kafka.common.acl.AclOperation.READ;
+import static org.apache.kafka.common.acl.AclOperation.WRITE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.tidemark.security.SecurityConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a client is told about rights: authorized operations, and the rules file as ACLs. */
+class AccessReportsTest {
+    private static Path rules;
+    private static KafkaFixture cluster;
+    private static Admin admin;
+    private static KafkaSocket socket;
+    private static int revision;
+
+    @BeforeAll
+    static void start(@TempDir Path root) throws IOException {
+        rules = Files.writeString(root.resolve("rules"), "");
+        SecurityConfig security = SecurityConfig.builder()
+                .rulesFile(rules)
+                .reloadInterval(Duration.ofMillis(10))
+                .build();
+        cluster = KafkaFixture.start(root, 1, config -> config.security(security));
+        cluster.client().admin().createTopic("orders", 1, 1);
+        admin = Admin.create(cluster.properties());
+        socket = cluster.connect(1);
+    }
+
+    @AfterAll
+    static void stop() {
+        socket.close();
+        admin.close();
+        cluster.close();
+    }
+
+    /** Returns once the broker applies these rules, which it shows by a further rule for a group of its own. */
+    private static void apply(String text) throws IOException {
+        String marker = "revision-" + ++revision;
+        Files.writeString(rules, text + "\nANONYMOUS read group " + marker);
+        var request = new FindCoordinatorRequestData().setKey(marker);
+        KafkaFixture.await(
+                marker,
+                () -> socket.call(request, 3, FindCoordinatorResponseData.class).errorCode() == 0);
+    }
+
+    private static Set<AclOperation> onTopic(String name) throws Exception {
+        return admin.describeTopics(List.of(name), new DescribeTopicsOptions().includeAuthorizedOperations(true))
+                .allTopicNames()
+                .get()
+                .get(name)
+                .authorizedOperations();
+    }
+
+    private static Set<AclOperation> onCluster() throws Exception {
+        return admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true))
+                .authorizedOperations()
+                .get();
+    }
+
+    private static int bits(AclOperation... operations) {
+        return List.of(operations).stream().mapToInt(each -> 1 << each.code()).sum();
+    }
+
+    private static DescribedGroup group(String id, boolean withOperations) {
+        var request =
+                new DescribeGroupsRequestData().setGroups(List.of(id)).setIncludeAuthorizedOperations(withOperations);
+        return socket.call(request, 5, DescribeGroupsResponseData.class)
+                .groups()
+                .get(0);
+    }
+
+    @Test
+    void shouldReportOperationsOnTopicsAndTheCluster() throws Exception {
+        apply("ANONYMOUS read,write topic *");
+        long denied = cluster.broker(1).counters().get("requests.denied");
+        assertEquals(Set.of(READ, WRITE, DESCRIBE, DESCRIBE_CONFIGS), onTopic("orders"));
+        assertEquals(Set.of(DESCRIBE, DESCRIBE_CONFIGS), onTopic("__groups"));
+        assertEquals(Set.of(), onCluster());
+        assertEquals(denied, cluster.broker(1).counters().get("requests.denied"));
+
+        apply("ANONYMOUS admin topic orders\nANONYMOUS admin cluster");
+        assertEquals(Set.of(CREATE, DELETE, ALTER, ALTER_CONFIGS, DESCRIBE, DESCRIBE_CONFIGS), onTopic("orders"));
+        assertEquals(Set.of(ALTER, ALTER_CONFIGS, DESCRIBE, DESCRIBE_CONFIGS, IDEMPOTENT_WRITE), onCluster());
+        assertNull(admin.describeCluster().authorizedOperations().get());
+
+        apply("ANONYMOUS admin topic *\nANONYMOUS describe cluster");
+        var request = MetadataApiTest.request("orders").setIncludeClusterAuthorizedOperations(true);
+        for (int version = 8; version <= 10; version++) {
+            MetadataResponseData reply = socket.call(request, version, MetadataResponseData.class);
+            assertEquals(
+                    bits(CREATE, DESCRIBE, DESCRIBE_CONFIGS, IDEMPOTENT_WRITE), reply.clusterAuthorizedOperations());
+            assertEquals(Integer.MIN_VALUE, reply.topics().find("orders").topicAuthorizedOperations());
+        }
+    }
+
+    @Test
+    void shouldReportOperationsOnGroups() throws Exception {
+        apply("ANONYMOUS read group billing-*\nANONYMOUS admin group billing-old");
+        KafkaFixture.await(
+                "the coordinators",
+                () -> group("billing-new", true).errorCode() == 0
+                        && group("billing-old", true).errorCode() == 0);
+        assertEquals(
+                bits(READ, DESCRIBE, DESCRIBE_CONFIGS),
+                group("billing-new", true).authorizedOperations());
+        assertEquals(
+                bits(READ, DELETE, ALTER_CONFIGS, DESCRIBE, DESCRIBE_CONFIGS),
+                group("billing-old", true).authorizedOperations());
+        assertEquals(Integer.MIN_VALUE, group("billing-new", false).authorizedOperations());
+        assertEquals(Integer.MIN_VALUE, group("other", true).authorizedOperations());
+    }
+}
