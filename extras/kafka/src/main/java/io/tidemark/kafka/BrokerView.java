@@ -6,6 +6,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.Endpoint;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.security.internal.AccessControl;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -40,6 +41,10 @@ final class BrokerView {
 
     Map<PartitionId, Long> replicaSizes() {
         return context.replicaSizes().get();
+    }
+
+    AccessControl access() {
+        return context.security().access();
     }
 
     long nowNs() {

@@ -5,8 +5,10 @@ import io.tidemark.security.ClientAuth;
 import io.tidemark.security.Principal;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.text.LogText;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.agrona.concurrent.SystemNanoClock;
@@ -41,8 +43,22 @@ public final class AccessControl {
         checksBrokers = authorizer != null || !config.brokerUsers().isEmpty() || peersAuthenticate(config);
     }
 
-    boolean hasAuthorizer() {
+    public boolean hasAuthorizer() {
         return authorizer != null;
+    }
+
+    /** Returns the file of the built-in authorizer, if that is in use. */
+    public Optional<Path> rulesFile() {
+        return builtIn().map(RulesFileAuthorizer::file);
+    }
+
+    /** Returns the rules that are in effect, if the built-in authorizer is in use. */
+    public Optional<List<AccessRule>> rules() {
+        return builtIn().map(RulesFileAuthorizer::rules);
+    }
+
+    private Optional<RulesFileAuthorizer> builtIn() {
+        return authorizer instanceof RulesFileAuthorizer builtIn ? Optional.of(builtIn) : Optional.empty();
     }
 
     /** False while security is being enabled, when some brokers still connect anonymously. */
@@ -96,8 +112,6 @@ public final class AccessControl {
     }
 
     void reload() {
-        if (authorizer instanceof RulesFileAuthorizer builtIn) {
-            builtIn.reload();
-        }
+        builtIn().ifPresent(RulesFileAuthorizer::reload);
     }
 }

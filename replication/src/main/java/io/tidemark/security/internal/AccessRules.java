@@ -7,6 +7,7 @@ import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -30,12 +31,11 @@ final class AccessRules implements Authorizer {
     /** As a name, this would be valid but match nothing. A certificate subject has an equals sign before any comma. */
     private static final Pattern LIST_OR_QUOTED = Pattern.compile("[^=]*,.*|.*(?<!\\\\);.*|['\u2018\u201C\u201E].*");
 
-    private record Rule(Set<Right> rights, ResourceType type, String name) {}
-
     /** The rules of one principal. */
-    private record Grants(Map<String, List<Rule>> byName, List<Rule> prefixes) {}
+    private record Grants(Map<String, List<AccessRule>> byName, List<AccessRule> prefixes) {}
 
     private final Map<String, Grants> byPrincipal = new HashMap<>();
+    private final List<AccessRule> inOrder = new ArrayList<>();
 
     /** Throws {@link IllegalArgumentException} with the number of the first invalid line. */
     AccessRules(String text) {
@@ -90,13 +90,19 @@ final class AccessRules implements Authorizer {
                 type != ResourceType.TOPIC || TopicPartition.isValidTopic(isPrefix ? name + "x" : name),
                 "invalid topic name: name=" + pattern + "; use one name per line");
         Grants grants = byPrincipal.computeIfAbsent(principal, key -> new Grants(new HashMap<>(), new ArrayList<>()));
-        List<Rule> rules =
+        List<AccessRule> rules =
                 isPrefix ? grants.prefixes() : grants.byName().computeIfAbsent(name, key -> new ArrayList<>());
-        rules.add(new Rule(rights, type, name));
+        AccessRule rule = new AccessRule(principal, rights, type, name, isPrefix);
+        rules.add(rule);
+        inOrder.add(rule);
+    }
+
+    List<AccessRule> list() {
+        return Collections.unmodifiableList(inOrder);
     }
 
     private static Set<Right> rights(String list) {
-        Set<Right> rights = EnumSet.of(Right.DESCRIBE);
+        Set<Right> rights = EnumSet.noneOf(Right.class);
         for (String word : list.split(",\\s*", -1)) {
             if (word.equalsIgnoreCase("all")) {
                 rights.addAll(EnumSet.allOf(Right.class));
@@ -133,10 +139,12 @@ final class AccessRules implements Authorizer {
                         || anyMatch(grants.prefixes(), right, type, name));
     }
 
-    private static boolean anyMatch(List<Rule> rules, Right right, ResourceType type, String name) {
+    private static boolean anyMatch(List<AccessRule> rules, Right right, ResourceType type, String name) {
         for (int i = 0; i < rules.size(); i++) {
-            Rule rule = rules.get(i);
-            if (rule.type() == type && rule.rights().contains(right) && name.startsWith(rule.name())) {
+            AccessRule rule = rules.get(i);
+            if (rule.type() == type
+                    && (right == Right.DESCRIBE || rule.rights().contains(right))
+                    && name.startsWith(rule.name())) {
                 return true;
             }
         }

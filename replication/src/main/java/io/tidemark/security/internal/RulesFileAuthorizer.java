@@ -8,6 +8,7 @@ import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,14 @@ final class RulesFileAuthorizer implements Authorizer {
     @Override
     public boolean allows(Principal principal, Right right, ResourceType type, String name) {
         return rules.allows(principal, right, type, name);
+    }
+
+    Path file() {
+        return file;
+    }
+
+    List<AccessRule> rules() {
+        return rules.list();
     }
 
     /** Applies contents that two calls in a row have seen, because a partly written file can be valid. Blocks. */
