@@ -34,6 +34,12 @@ final class PartitionOutcomes {
         return byTopic;
     }
 
+    boolean isOk(AdminCommand.Target target) {
+        return byTopic.getOrDefault(target.topic(), Map.of())
+                .getOrDefault(target.partition(), overall)
+                .isOk();
+    }
+
     /** Applies the operation to exactly these partitions. */
     void apply(AdminOperation operation, Collection<AdminCommand.Target> targets, Runnable onDone) {
         // To the controller, partition -1 means a whole topic, and an empty list means the whole cluster.
@@ -93,7 +99,7 @@ final class PartitionOutcomes {
         });
     }
 
-    private void put(String topic, int partition, AdminOutcome outcome) {
+    void put(String topic, int partition, AdminOutcome outcome) {
         byTopic.computeIfAbsent(topic, name -> new TreeMap<>()).put(partition, outcome);
     }
 

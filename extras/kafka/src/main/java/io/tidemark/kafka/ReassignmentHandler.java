@@ -51,10 +51,57 @@ final class ReassignmentHandler {
             }
         }
         PartitionOutcomes outcomes = new PartitionOutcomes(new AdminExchange(broker, call, request.timeoutMs()));
+        if (!request.allowReplicationFactorChange() && outcomes.overall().isOk()) {
+            moves.removeIf(move -> rejectFactorChange(move, outcomes));
+        }
+        // Kafka's tool clears the throttle if it finds no reassignment, so this broker must list them after the reply.
+        Runnable reply = () -> ImageWait.until(
+                broker,
+                call,
+                image -> Stream.concat(moves.stream(), cancellations.stream())
+                        .allMatch(change -> !outcomes.isOk(change) || shows(image, change)),
+                () -> call.reply(
+                        altered(outcomes).setAllowReplicationFactorChange(request.allowReplicationFactorChange())));
         outcomes.apply(
                 AdminOperation.CANCEL_REASSIGNMENT,
                 cancellations,
-                () -> outcomes.apply(AdminOperation.REASSIGN, moves, () -> call.reply(altered(outcomes))));
+                () -> outcomes.apply(AdminOperation.REASSIGN, moves, reply));
+    }
+
+    private boolean rejectFactorChange(AdminCommand.Target move, PartitionOutcomes outcomes) {
+        int wanted = move.brokers().size();
+        int current = state(broker.image(), move)
+                .map(state -> finalReplicas(state).size())
+                .orElse(wanted);
+        if (wanted != current) {
+            outcomes.put(
+                    move.topic(),
+                    move.partition(),
+                    new AdminOutcome(
+                            Errors.INVALID_REPLICATION_FACTOR,
+                            "the request disallows a change of the replication factor: current=" + current
+                                    + ", requested=" + wanted));
+        }
+        return wanted != current;
+    }
+
+    private static boolean shows(ClusterImage image, AdminCommand.Target change) {
+        return state(image, change)
+                .map(state -> change.brokers().isEmpty()
+                        ? !state.isReassigning()
+                        : finalReplicas(state).equals(change.brokers()))
+                .orElse(true);
+    }
+
+    private static List<Integer> finalReplicas(PartitionState state) {
+        return state.isReassigning() ? state.target() : state.assignment();
+    }
+
+    private static Optional<PartitionState> state(ClusterImage image, AdminCommand.Target target) {
+        return image.topic(target.topic())
+                .filter(topic -> target.partition() >= 0)
+                .flatMap(topic -> image.partition(new PartitionId(topic.topicId(), target.partition())))
+                .map(VersionedState::state);
     }
 
     private static AlterPartitionReassignmentsResponseData altered(PartitionOutcomes outcomes) {
