@@ -29,6 +29,8 @@ final class SnapshotWriter {
     private @Nullable Attempt current;
     private @Nullable Thread thread;
     private @Nullable TidemarkException rejection;
+    private long chunkDeadlineNs;
+    private boolean hasWarned;
 
     /** The deadline is for the request to appear in the log. */
     private record Attempt(long id, long deadlineNs, CompletableFuture<Long> future) {}
@@ -73,6 +75,7 @@ final class SnapshotWriter {
     void expire(long nowNs) {
         final Attempt overdue;
         synchronized (this) {
+            warnIfStalled(nowNs);
             overdue = current == null ? next : current;
             if (overdue == null || thread != null || nowNs - overdue.deadlineNs < 0) {
                 return;
@@ -82,6 +85,22 @@ final class SnapshotWriter {
         }
         overdue.future.completeExceptionally(new TidemarkException(
                 ErrorCode.REQUEST_TIMED_OUT, "the snapshot request timed out: " + host.describe(), null));
+    }
+
+    private void warnIfStalled(long nowNs) {
+        if (thread != null && !hasWarned && nowNs - chunkDeadlineNs >= 0) {
+            hasWarned = true;
+            LOG.warn(
+                    "state machine {} has written nothing of its snapshot for {} ms; the log grows until snapshot() and"
+                            + " Snapshot.writeTo return; take a thread dump: thread={}",
+                    host.settings.name(),
+                    host.settings.timeout().toMillis(),
+                    thread.getName());
+        }
+    }
+
+    private synchronized void onProgress() {
+        chunkDeadlineNs = host.deadlineNs();
     }
 
     /** Called by the apply thread at the request's offset. */
@@ -94,6 +113,8 @@ final class SnapshotWriter {
             // A request that has timed out is still served, or an overloaded host would never write a snapshot.
             final Attempt attempt = current == null ? new Attempt(id, 0, host.newFuture()) : current;
             current = attempt;
+            hasWarned = false;
+            onProgress();
             thread = host.settings.thread("snapshot", () -> run(attempt, captured));
             thread.start();
         }
@@ -169,6 +190,7 @@ final class SnapshotWriter {
                 if (earlier != null) {
                     throw earlier;
                 }
+                onProgress();
                 producer.send(topic, 0, null, record, (position, failure) -> {
                     if (position == null) {
                         sendFailure.compareAndSet(null, failure);

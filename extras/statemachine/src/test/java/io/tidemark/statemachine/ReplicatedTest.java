@@ -1,5 +1,11 @@
 package io.tidemark.statemachine;
 
+import org.slf4j.LoggerFactory;
+import java.util.concurrent.CopyOnWriteArrayList;
+import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.Level;
 import static io.tidemark.statemachine.Cluster.await;
 import static io.tidemark.statemachine.Cluster.failure;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -179,6 +185,36 @@ class ReplicatedTest {
         final Counter fresh = new Counter();
         assertEquals(1, start(fresh, on(2)).read(fresh::sum).join());
         assertEquals(1, fresh.restores.get());
+    }
+
+    @Test
+    void shouldWarnWhenASnapshotMakesNoProgress() {
+        final Logger logger = (Logger) LoggerFactory.getLogger(SnapshotWriter.class);
+        final ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(log);
+        try {
+            final var other = start(new Counter(), on(2));
+            other.ready().join();
+            final var host = start(
+                    new Counter() {
+                        @Override
+                        public Snapshot snapshot() {
+                            return out -> release.join();
+                        }
+                    },
+                    on(1).timeout(Duration.ofMillis(500)));
+            host.ready().join();
+            var unused = host.snapshot();
+            await("the warning", () -> log.list.stream()
+                    .anyMatch(line -> line.getFormattedMessage().contains(name + " has written nothing")));
+            assertEquals(1, other.submit(1L).join());
+        } finally {
+            release.complete(null);
+            logger.detachAppender(log);
+        }
     }
 
     @Test
