@@ -4,6 +4,6 @@ package io.tidemark.client;
 public enum DrainState {
     /** A drain has started, and has been neither completed nor cancelled. */
     DRAINING,
-    /** The broker has no replicas and can be stopped for good. */
+    /** The broker has no replicas and can be stopped permanently. */
     RETIRED
 }

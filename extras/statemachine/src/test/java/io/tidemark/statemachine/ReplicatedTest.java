@@ -1,11 +1,5 @@
 package io.tidemark.statemachine;
 
-import org.slf4j.LoggerFactory;
-import java.util.concurrent.CopyOnWriteArrayList;
-import ch.qos.logback.core.read.ListAppender;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.Level;
 import static io.tidemark.statemachine.Cluster.await;
 import static io.tidemark.statemachine.Cluster.failure;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -17,6 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
@@ -32,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -42,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 @Timeout(120)
 class ReplicatedTest {
@@ -208,8 +208,10 @@ class ReplicatedTest {
                     on(1).timeout(Duration.ofMillis(500)));
             host.ready().join();
             var unused = host.snapshot();
-            await("the warning", () -> log.list.stream()
-                    .anyMatch(line -> line.getFormattedMessage().contains(name + " has written nothing")));
+            await(
+                    "the warning",
+                    () -> log.list.stream()
+                            .anyMatch(line -> line.getFormattedMessage().contains(name + " has written nothing")));
             assertEquals(1, other.submit(1L).join());
         } finally {
             release.complete(null);

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "drain",
         description = "Moves all replicas off brokers, which may be down, and retires them. Waits until they can be"
-                + " stopped for good. Repeat it to resume.")
+                + " stopped permanently. Repeat it to resume.")
 final class ClusterDrainCommand extends ClientCommand implements Runnable {
     @Parameters(paramLabel = "ID", arity = "1..*", split = ",", description = "The brokers.")
     private List<Integer> brokers = List.of();
