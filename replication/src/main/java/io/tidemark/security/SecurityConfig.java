@@ -2,6 +2,8 @@ package io.tidemark.security;
 
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.security.internal.PlainLogin;
+import io.tidemark.security.internal.ScramHash;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +28,8 @@ public final class SecurityConfig {
     public static final Set<String> KEYS = SecuritySetting.parsers().keySet();
 
     private static final List<String> TLS_VERSIONS = List.of("TLSv1.3", "TLSv1.2");
+    private static final List<String> MECHANISMS =
+            List.of(ScramHash.SHA_256.mechanism(), ScramHash.SHA_512.mechanism(), PlainLogin.MECHANISM);
 
     private final Map<String, Object> values;
 
@@ -178,6 +182,11 @@ public final class SecurityConfig {
         return SecuritySetting.CREDENTIALS_FILE.get(values);
     }
 
+    /** Returns the SASL mechanisms of a broker's Kafka port. It offers PLAIN only on TLS connections. */
+    public List<String> enabledMechanisms() {
+        return SecuritySetting.ENABLED_MECHANISMS.get(values).orElse(MECHANISMS);
+    }
+
     /** Returns whether a broker accepts peers that have neither a login nor a client certificate. */
     public boolean allowAnonymous() {
         return SecuritySetting.ALLOW_ANONYMOUS
@@ -194,6 +203,16 @@ public final class SecurityConfig {
         requires(SecuritySetting.USERNAME, SecuritySetting.PASSWORD, problems);
         requires(SecuritySetting.PASSWORD, SecuritySetting.USERNAME, problems);
         requires(SecuritySetting.ENABLED_MECHANISMS, SecuritySetting.CREDENTIALS_FILE, problems);
+        if (enabledMechanisms().isEmpty() || !MECHANISMS.containsAll(enabledMechanisms())) {
+            problems.add(
+                    "sasl.enabled.mechanisms must be one or more of " + MECHANISMS + ": value=" + enabledMechanisms());
+        } else if (SecuritySetting.ENABLED_MECHANISMS
+                        .get(values)
+                        .orElse(List.of())
+                        .contains(PlainLogin.MECHANISM)
+                && keyStore().isEmpty()) {
+            problems.add("sasl.enabled.mechanisms has PLAIN, which needs TLS; set ssl.keystore.location, or remove it");
+        }
         if (SecuritySetting.JAAS.get(values).isPresent()
                 && SecuritySetting.USERNAME.get(values).isPresent()) {
             problems.add("sasl.jaas.config and sasl.username are both set; remove one");
@@ -396,6 +415,11 @@ public final class SecurityConfig {
         /** Sets a broker's {@link ScramCredentialsFile}, which enables logins. Key: {@code sasl.credentials.file}. */
         public Builder credentialsFile(Path value) {
             return set(SecuritySetting.CREDENTIALS_FILE, value);
+        }
+
+        /** Sets the SASL mechanisms of a broker's Kafka port. Default: all. Key: {@code sasl.enabled.mechanisms}. */
+        public Builder enabledMechanisms(List<String> value) {
+            return set(SecuritySetting.ENABLED_MECHANISMS, List.copyOf(value));
         }
 
         /**

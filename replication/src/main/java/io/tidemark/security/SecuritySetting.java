@@ -50,7 +50,8 @@ record SecuritySetting<T>(String key) {
             of("sasl.jaas.config", text -> JaasConfig.parse(secretValue(text).reveal(), SecuritySetting::secretValue));
     static final SecuritySetting<String> MECHANISM = of("sasl.mechanism", SecuritySetting::mechanism)
             .or("sasl.mechanism.inter.broker.protocol", SecuritySetting::mechanism);
-    static final SecuritySetting<String> ENABLED_MECHANISMS = of("sasl.enabled.mechanisms", SecuritySetting::mechanism);
+    static final SecuritySetting<List<String>> ENABLED_MECHANISMS =
+            of("sasl.enabled.mechanisms", text -> list(text.toUpperCase(Locale.ROOT)));
     static final SecuritySetting<Path> CREDENTIALS_FILE = of("sasl.credentials.file", SecuritySetting::path);
     static final SecuritySetting<Boolean> ALLOW_ANONYMOUS = of("security.allow.anonymous", SecuritySetting::bool);
     static final SecuritySetting<Authorizer> AUTHORIZER = new SecuritySetting<>("authorizer");
@@ -97,7 +98,10 @@ record SecuritySetting<T>(String key) {
     }
 
     private static String mechanism(String text) {
-        require(text.equalsIgnoreCase(Scram.MECHANISM), "must be " + Scram.MECHANISM + ": value=" + text);
+        require(
+                text.equalsIgnoreCase(Scram.MECHANISM),
+                "must be " + Scram.MECHANISM
+                        + ", which works for every user; other mechanisms are only for Kafka clients: value=" + text);
         return Scram.MECHANISM;
     }
 

@@ -12,6 +12,8 @@ public enum ConnectionProblem {
     INBOUND_TLS_FAILED("TLS failed on an accepted connection"),
     OUTBOUND_TLS_FAILED("TLS failed on a connection to another broker"),
     LOGIN_FAILED("closed a connection after a failed login"),
+    NO_SHA_512_KEYS("a user has no SCRAM-SHA-512 keys; set its password again with 'tidemark user add'"),
+    TOO_MANY_LOGINS("closed a connection, because too many PLAIN logins wait for their password check"),
     NOT_AUTHENTICATED("rejected a connection without a login or a client certificate"),
     OUTBOUND_LOGIN_FAILED(
             "cannot log in to another broker; check sasl.username, its password and the credentials files"),

@@ -12,7 +12,9 @@ import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.WireFormatException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -160,6 +162,16 @@ final class NettyConnection implements RawConnection, FrameSink {
     @Override
     public boolean violatesTlsRequirement() {
         return tls == null && !isOutbound && transport.tls().requiresTls();
+    }
+
+    @Override
+    public boolean isEncrypted() {
+        return tls != null;
+    }
+
+    @Override
+    public <T> void checkPassword(Supplier<T> check, Consumer<T> then) {
+        transport.handshakeThreads().checkPassword(this, channel, check, then);
     }
 
     @Override

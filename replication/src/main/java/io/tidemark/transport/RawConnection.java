@@ -1,6 +1,8 @@
 package io.tidemark.transport;
 
 import io.tidemark.log.LogSlice;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,4 +19,14 @@ public interface RawConnection extends Connection {
 
     /** Takes over the reservation of the frame being delivered, if it has one. The caller must release it. */
     RequestMemory.@Nullable Reservation takeReservation();
+
+    /** Returns whether the connection uses TLS. */
+    boolean isEncrypted();
+
+    /**
+     * Runs a slow password check on the transport's login thread, and passes its result to {@code then} on the
+     * transport's thread. If the check fails or too many are waiting, reports that and closes the connection instead.
+     * The check of a connection that has closed is skipped.
+     */
+    <T> void checkPassword(Supplier<T> check, Consumer<T> then);
 }

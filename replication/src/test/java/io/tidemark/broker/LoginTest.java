@@ -179,7 +179,7 @@ class LoginTest {
             Files.writeString(file, "new=" + OTHER_PASSWORD, StandardOpenOption.APPEND);
             loaded.reload();
             connect(login("app", PASSWORD)).close();
-            leaks.check(assertCannotStart(required(), "line=4"));
+            leaks.check(assertCannotStart(required(), "line=5"));
             for (String key : List.of("sasl.password", "sasl.passwrod", "sasl.jaas.config", "ssl.key.password")) {
                 Properties properties = new Properties();
                 properties.setProperty(key, PASSWORD);

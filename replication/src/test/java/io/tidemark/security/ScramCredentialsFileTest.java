@@ -57,7 +57,7 @@ class ScramCredentialsFileTest {
             Files.writeString(path, valid + line);
             String message = assertThrows(IllegalArgumentException.class, () -> file.put("b", PASSWORD))
                     .toString();
-            assertTrue(message.contains("file=" + path + ", line=4"), message);
+            assertTrue(message.contains("file=" + path + ", line=5"), message);
             assertFalse(message.contains("sesame"), message);
             assertEquals(valid + line, Files.readString(path));
         }

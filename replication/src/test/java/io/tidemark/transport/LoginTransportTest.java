@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.security.internal.ScramException;
+import io.tidemark.security.internal.ScramHash;
 import io.tidemark.security.internal.ScramLogin;
 import io.tidemark.security.internal.ScramServer;
 import io.tidemark.security.internal.ScramUsers;
@@ -99,7 +100,7 @@ class LoginTransportTest {
     }
 
     private static ConnectionHandler server(ScramUsers users, boolean acceptsAll) {
-        ScramServer exchange = new ScramServer(users);
+        ScramServer exchange = new ScramServer(users, ScramHash.SHA_256);
         return new RecordingHandler() {
             @Override
             public void onFrame(Connection from, Frame frame) {

@@ -2,9 +2,11 @@ package io.tidemark.kafka;
 
 import io.tidemark.security.Principal;
 import io.tidemark.security.internal.BrokerSecurity;
-import io.tidemark.security.internal.Scram;
+import io.tidemark.security.internal.PlainLogin;
 import io.tidemark.security.internal.ScramException;
+import io.tidemark.security.internal.ScramHash;
 import io.tidemark.security.internal.ScramServer;
+import io.tidemark.security.internal.ScramUsers;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.transport.RawConnection;
 import java.util.List;
@@ -16,13 +18,14 @@ import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Establishes a connection's principal: the SCRAM user, else the certificate's subject, else anonymous if allowed. */
+/** Establishes a connection's principal: the SASL user, else the certificate's subject, else anonymous if allowed. */
 final class SaslLogin {
     private final BrokerSecurity security;
     private final RawConnection socket;
     private final KafkaConnection connection;
     private @Nullable Principal principal;
     private @Nullable ScramServer exchange;
+    private boolean expectsPlainToken;
     private boolean hasBareTokens;
     private boolean isFinal;
     private boolean isAdmitted;
@@ -68,72 +71,145 @@ final class SaslLogin {
     }
 
     void handshake(SaslHandshakeRequestData request, KafkaCall call) {
-        SaslHandshakeResponseData reply = new SaslHandshakeResponseData()
-                .setMechanisms(security.config().credentialsFile().isPresent() ? List.of(Scram.MECHANISM) : List.of());
-        if (isFinal || exchange != null) {
+        SaslHandshakeResponseData reply = new SaslHandshakeResponseData().setMechanisms(offeredMechanisms());
+        if (isFinal || expectsToken()) {
             reply.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
-            fail("a connection can log in only once, before its other requests");
-        } else if (!request.mechanism().equals(Scram.MECHANISM)) {
-            reply.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
-            fail("the only supported mechanism is " + Scram.MECHANISM);
+            fail(", cause=a connection can log in only once, before its other requests");
         } else {
             try {
-                principal = null;
-                exchange = security.newLogin();
+                begin(request.mechanism());
                 hasBareTokens = call.version() == 0;
             } catch (ScramException e) {
                 reply.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
-                fail(e.getMessage());
+                fail(", cause=" + e.getMessage());
             }
         }
         call.reply(reply);
     }
 
-    void authenticate(SaslAuthenticateRequestData request, KafkaCall call) {
-        SaslAuthenticateResponseData reply = new SaslAuthenticateResponseData().setErrorMessage(null);
-        try {
-            reply.setAuthBytes(respond(request.authBytes()));
-        } catch (ScramException e) {
-            Errors error = exchange == null ? Errors.ILLEGAL_SASL_STATE : Errors.SASL_AUTHENTICATION_FAILED;
-            reply.setErrorCode(error.code()).setErrorMessage("Authentication failed: " + e.getMessage());
-            fail(e.getMessage());
+    /** PLAIN is rejected in the handshake, so that a client without TLS never sends its password. */
+    private List<String> offeredMechanisms() {
+        if (security.config().credentialsFile().isEmpty()) {
+            return List.of();
         }
-        call.reply(reply);
+        return security.config().enabledMechanisms().stream()
+                .filter(name -> socket.isEncrypted() || !name.equals(PlainLogin.MECHANISM))
+                .toList();
+    }
+
+    private void begin(String mechanism) throws ScramException {
+        ScramUsers users = security.users();
+        if (!offeredMechanisms().contains(mechanism)) {
+            throw new ScramException(
+                    security.config().enabledMechanisms().contains(mechanism)
+                            ? "PLAIN needs TLS; give the client security.protocol=SASL_SSL, or a SCRAM mechanism"
+                            : "the client's sasl.mechanism is not one of " + offeredMechanisms());
+        }
+        principal = null;
+        expectsPlainToken = mechanism.equals(PlainLogin.MECHANISM);
+        for (ScramHash hash : ScramHash.values()) {
+            if (mechanism.equals(hash.mechanism())) {
+                exchange = new ScramServer(users, hash);
+            }
+        }
+    }
+
+    private boolean expectsToken() {
+        return expectsPlainToken || exchange != null;
+    }
+
+    void authenticate(SaslAuthenticateRequestData request, KafkaCall call) {
+        if (expectsToken()) {
+            onToken(request.authBytes(), call);
+        } else {
+            reject(call, Errors.ILLEGAL_SASL_STATE, "", new ScramException("no login is in progress"));
+        }
     }
 
     /** After version 0 of the handshake, tokens have no request or reply header. */
     boolean expectsBareToken() {
-        return hasBareTokens && exchange != null;
+        return hasBareTokens && expectsToken();
     }
 
     void onBareToken(byte[] token, KafkaCall call) {
+        onToken(token, call);
+    }
+
+    private void onToken(byte[] token, KafkaCall call) {
+        if (exchange == null) {
+            onPlainToken(token, call);
+        } else {
+            onScramToken(exchange, token, call);
+        }
+    }
+
+    private void onScramToken(ScramServer server, byte[] token, KafkaCall call) {
         try {
-            call.complete(EncodedReply.withoutHeader(respond(token)));
+            byte[] reply = server.respond(token);
+            Principal user = server.principal();
+            if (user != null) {
+                exchange = null;
+                isFinal = true;
+                admit(user);
+            }
+            reply(call, reply);
         } catch (ScramException e) {
-            fail(e.getMessage());
+            String user = ", user=" + server.loggableUser();
+            if (server.lacksKeys()) {
+                // A problem of its own, so that other failed logins do not suppress its log line.
+                socket.report(ConnectionProblem.NO_SHA_512_KEYS, user);
+            }
+            reject(call, Errors.SASL_AUTHENTICATION_FAILED, user, e);
         }
     }
 
-    private byte[] respond(byte[] token) throws ScramException {
-        ScramServer server = exchange;
-        if (server == null) {
-            throw new ScramException("no login is in progress");
+    /** The connection's next request waits until the call is complete, so it has one check at most. */
+    private void onPlainToken(byte[] token, KafkaCall call) {
+        expectsPlainToken = false;
+        isFinal = true;
+        try {
+            PlainLogin login = new PlainLogin(security.users(), token);
+            socket.checkPassword(
+                    login::isCorrect, isCorrect -> connection.run(() -> onChecked(login, isCorrect, call)));
+        } catch (ScramException e) {
+            reject(call, Errors.SASL_AUTHENTICATION_FAILED, "", e);
         }
-        byte[] reply = server.respond(token);
-        Principal user = server.principal();
-        if (user != null) {
-            exchange = null;
-            isFinal = true;
-            admit(user);
-        }
-        return reply;
     }
 
-    private void fail(@Nullable String cause) {
+    private void onChecked(PlainLogin login, boolean isCorrect, KafkaCall call) {
+        if (isCorrect) {
+            admit(new Principal(login.user()));
+            reply(call, new byte[0]);
+        } else {
+            reject(
+                    call,
+                    Errors.SASL_AUTHENTICATION_FAILED,
+                    ", user=" + login.loggableUser(),
+                    ScramException.wrongPassword());
+        }
+    }
+
+    private void reply(KafkaCall call, byte[] token) {
+        if (hasBareTokens) {
+            call.complete(EncodedReply.withoutHeader(token));
+        } else {
+            call.reply(new SaslAuthenticateResponseData().setErrorMessage(null).setAuthBytes(token));
+        }
+    }
+
+    /** A bare token has no error reply, so its client sees only the close. */
+    private void reject(KafkaCall call, Errors error, String details, ScramException cause) {
+        fail(details + ", cause=" + cause.getMessage());
+        if (!hasBareTokens || error == Errors.ILLEGAL_SASL_STATE) {
+            call.reply(new SaslAuthenticateResponseData()
+                    .setErrorCode(error.code())
+                    .setErrorMessage("Authentication failed: " + cause.getMessage()));
+        }
+    }
+
+    private void fail(String details) {
         principal = null;
-        socket.report(
-                ConnectionProblem.LOGIN_FAILED,
-                (exchange == null ? "" : ", user=" + exchange.loggableUser()) + ", cause=" + cause);
+        socket.report(ConnectionProblem.LOGIN_FAILED, details);
         connection.closeAfterReplies();
     }
 }

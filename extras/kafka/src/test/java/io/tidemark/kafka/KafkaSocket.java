@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import javax.net.SocketFactory;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
@@ -26,8 +27,13 @@ final class KafkaSocket implements AutoCloseable {
     private int nextCorrelationId;
 
     KafkaSocket(String address) {
+        this(address, SocketFactory.getDefault());
+    }
+
+    KafkaSocket(String address, SocketFactory sockets) {
         try {
-            socket = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(address.replaceAll(".*:", "")));
+            socket = sockets.createSocket(
+                    InetAddress.getLoopbackAddress(), Integer.parseInt(address.replaceAll(".*:", "")));
             socket.setSoTimeout((int) KafkaFixture.WAIT.toMillis());
             socket.setTcpNoDelay(true);
         } catch (IOException e) {

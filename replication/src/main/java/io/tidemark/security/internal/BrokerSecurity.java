@@ -94,12 +94,17 @@ public final class BrokerSecurity {
         return login;
     }
 
-    /** Starts the server side of a login. */
-    public ScramServer newLogin() throws ScramException {
+    /** Returns the users who may log in. Does not block. */
+    public ScramUsers users() throws ScramException {
         if (users == null) {
             throw new ScramException("the broker accepts no logins, because it has no sasl.credentials.file");
         }
-        return new ScramServer(users.current());
+        return users.current();
+    }
+
+    /** Starts the server side of a login with {@link Scram#MECHANISM}. */
+    public ScramServer newLogin() throws ScramException {
+        return new ScramServer(users(), ScramHash.SHA_256);
     }
 
     /** Returns whether a peer can connect with neither a login nor a client certificate. */

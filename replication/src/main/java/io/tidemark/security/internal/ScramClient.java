@@ -1,5 +1,6 @@
 package io.tidemark.security.internal;
 
+import static io.tidemark.security.internal.ScramHash.SHA_256;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.MessageDigest;
@@ -44,9 +45,9 @@ public final class ScramClient {
         byte[] salted = login.saltedPassword(challenge.bytes(1, 's'), iterations);
         String withoutProof = "c=" + Scram.base64(HEADER.getBytes(UTF_8)) + ",r=" + combined;
         String authMessage = firstBare + "," + challenge.text(0, challenge.size()) + "," + withoutProof;
-        byte[] clientKey = Scram.clientKey(salted);
-        byte[] proof = Scram.xor(clientKey, Scram.hmac(Scram.hash(clientKey), authMessage));
-        serverSignature = Scram.hmac(Scram.serverKey(salted), authMessage);
+        byte[] clientKey = SHA_256.clientKey(salted);
+        byte[] proof = Scram.xor(clientKey, SHA_256.hmac(SHA_256.digest(clientKey), authMessage));
+        serverSignature = SHA_256.hmac(SHA_256.serverKey(salted), authMessage);
         return (withoutProof + ",p=" + Scram.base64(proof)).getBytes(UTF_8);
     }
 

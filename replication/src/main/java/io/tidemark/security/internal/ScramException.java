@@ -8,4 +8,13 @@ public final class ScramException extends Exception {
     public ScramException(String text) {
         super(text, null, false, false);
     }
+
+    /** Also for an unknown user. */
+    public static ScramException wrongPassword() {
+        return new ScramException("wrong user name or password");
+    }
+
+    static ScramException otherAuthorizationId() {
+        return new ScramException("the authorization id must be the user name");
+    }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.security.internal;
 
+import static io.tidemark.security.internal.ScramHash.SHA_256;
+
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,8 +32,8 @@ public final class ScramLogin {
 
     /** Returns whether these users include this login. Also caches the keys, so that no lane has to derive them. */
     boolean prepareFor(ScramUsers users) {
-        ScramVerifier verifier = users.verifier(user);
-        return verifier.hasClientKey(Scram.clientKey(saltedPassword(verifier.salt(), ScramVerifier.ITERATIONS)));
+        ScramVerifier verifier = users.verifier(user, SHA_256);
+        return verifier.hasClientKey(SHA_256.clientKey(saltedPassword(verifier.salt(), ScramVerifier.ITERATIONS)));
     }
 
     byte[] saltedPassword(byte[] salt, int iterations) {
@@ -39,6 +41,6 @@ public final class ScramLogin {
             saltedPasswords.clear();
         }
         return saltedPasswords.computeIfAbsent(
-                iterations + ":" + Scram.base64(salt), missing -> Scram.saltedPassword(password, salt, iterations));
+                iterations + ":" + Scram.base64(salt), missing -> SHA_256.saltedPassword(password, salt, iterations));
     }
 }

@@ -6,7 +6,7 @@ import io.tidemark.security.Principal;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The server side of one SCRAM-SHA-256 login. It does no I/O and no key derivation. Not thread-safe. */
+/** The server side of one SCRAM login. It does no I/O and no key derivation. Not thread-safe. */
 public final class ScramServer {
 
     private enum State {
@@ -16,6 +16,7 @@ public final class ScramServer {
     }
 
     private final ScramUsers users;
+    private final ScramHash hash;
     private final String serverNonce;
     private State state = State.FIRST;
     private String user = "";
@@ -24,12 +25,13 @@ public final class ScramServer {
     private String transcript = "";
     private @Nullable Principal principal;
 
-    public ScramServer(ScramUsers users) {
-        this(users, Scram.nonce());
+    public ScramServer(ScramUsers users, ScramHash hash) {
+        this(users, hash, Scram.nonce());
     }
 
-    ScramServer(ScramUsers users, String serverNonce) {
+    ScramServer(ScramUsers users, ScramHash hash, String serverNonce) {
         this.users = users;
+        this.hash = hash;
         this.serverNonce = serverNonce;
     }
 
@@ -52,7 +54,12 @@ public final class ScramServer {
 
     /** Returns the claimed name for the server's log. An unknown name is withheld: it may be a misplaced password. */
     public String loggableUser() {
-        return users.contains(user) ? user : "(unknown)";
+        return users.loggableName(user);
+    }
+
+    /** Returns whether the claimed user exists without keys for this mechanism. Only for the server's log. */
+    public boolean lacksKeys() {
+        return users.lacksKeys(user, hash);
     }
 
     private String challenge(ScramMessage first) throws ScramException {
@@ -61,12 +68,12 @@ public final class ScramServer {
         }
         user = first.name(2, 'n');
         if (!first.part(1).isEmpty() && !first.name(1, 'a').equals(user)) {
-            throw new ScramException("the authorization id must be the user name");
+            throw ScramException.otherAuthorizationId();
         }
         clientNonce = first.nonce(3);
         header = first.text(0, 2) + ",";
         String challenge = "r=" + clientNonce + serverNonce + ",s="
-                + Scram.base64(users.verifier(user).salt()) + ",i=" + ScramVerifier.ITERATIONS;
+                + Scram.base64(users.verifier(user, hash).salt()) + ",i=" + ScramVerifier.ITERATIONS;
         transcript = first.text(2, first.size()) + "," + challenge;
         state = State.FINAL;
         return challenge;
@@ -82,9 +89,9 @@ public final class ScramServer {
         }
         int proofIndex = last.size() - 1;
         String authMessage = transcript + "," + last.text(0, proofIndex);
-        ScramVerifier verifier = users.verifier(user);
+        ScramVerifier verifier = users.verifier(user, hash);
         if (!verifier.accepts(last.bytes(proofIndex, 'p'), authMessage)) {
-            throw new ScramException("wrong user name or password");
+            throw ScramException.wrongPassword();
         }
         principal = new Principal(user);
         return "v=" + Scram.base64(verifier.sign(authMessage));

@@ -1,5 +1,6 @@
 package io.tidemark.security.internal;
 
+import static io.tidemark.security.internal.ScramHash.SHA_256;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -25,6 +26,8 @@ import org.apache.kafka.common.security.scram.ScramExtensionsCallback;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The constants are the example in section 3 of RFC 7677. */
 class ScramTest {
@@ -41,7 +44,7 @@ class ScramTest {
     private static final String MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule";
     private static final ScramLogin LOGIN = new ScramLogin("user", "pencil".toCharArray());
     private static final ScramUsers USERS = users(ScramUsers.initialText() + "user "
-            + ScramVerifier.of("pencil".toCharArray(), SALT).encode());
+            + ScramVerifier.of(SHA_256, "pencil".toCharArray(), SALT).encode());
 
     @Test
     void shouldMatchTheRfcAsClient() throws ScramException {
@@ -56,19 +59,20 @@ class ScramTest {
 
     @Test
     void shouldMatchTheRfcAsServer() throws ScramException {
-        ScramServer server = new ScramServer(USERS, SERVER_NONCE);
+        ScramServer server = new ScramServer(USERS, SHA_256, SERVER_NONCE);
         assertArrayEquals(bytes(SERVER_FIRST), server.respond(bytes(CLIENT_FIRST)));
         assertNull(server.principal());
         assertArrayEquals(bytes(SERVER_FINAL), server.respond(bytes(CLIENT_FINAL)));
         assertEquals(new Principal("user"), server.principal());
     }
 
-    @Test
-    void shouldServeKafkasJavaClient() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void shouldServeKafkasJavaClient(ScramHash hash) throws Exception {
         String user = "a,b=2C=";
         char[] password = "pä,ß=\u00a0\u2168🔑".toCharArray();
-        ScramServer server = new ScramServer(users(USERS.textWith(user, password)));
-        ScramSaslClient client = new ScramSaslClient(ScramMechanism.SCRAM_SHA_256, callbacks -> {
+        ScramServer server = new ScramServer(users(USERS.textWith(user, password)), hash);
+        ScramSaslClient client = new ScramSaslClient(ScramMechanism.forMechanismName(hash.mechanism()), callbacks -> {
             for (Callback callback : callbacks) {
                 if (callback instanceof NameCallback name) {
                     name.setName(user);
@@ -97,7 +101,7 @@ class ScramTest {
     void shouldRejectAValidProofOfAnotherNonceOrHeader() throws ScramException {
         assertThrows(ScramException.class, () -> finish("n,,", "c=biws,r=" + CLIENT_NONCE));
         assertThrows(ScramException.class, () -> finish("y,,", "c=biws,r=" + NONCE));
-        ScramServer later = new ScramServer(USERS);
+        ScramServer later = new ScramServer(USERS, SHA_256);
         later.respond(bytes(CLIENT_FIRST));
         assertThrows(ScramException.class, () -> later.respond(bytes(CLIENT_FINAL)));
     }
@@ -117,7 +121,7 @@ class ScramTest {
                 "n,,m=x," + FIRST_BARE,
                 CLIENT_FIRST + ",tokenauth=true",
                 CLIENT_FIRST + "x".repeat(2048))) {
-            assertThrows(ScramException.class, () -> new ScramServer(USERS).respond(bytes(first)), first);
+            assertThrows(ScramException.class, () -> new ScramServer(USERS, SHA_256).respond(bytes(first)), first);
         }
     }
 
@@ -128,7 +132,7 @@ class ScramTest {
             byte[] corrupt = bytes(CLIENT_FINAL);
             corrupt[i] ^= 1;
             for (byte[] message : List.of(corrupt, Arrays.copyOf(corrupt, i))) {
-                ScramServer server = new ScramServer(USERS, SERVER_NONCE);
+                ScramServer server = new ScramServer(USERS, SHA_256, SERVER_NONCE);
                 server.respond(bytes(CLIENT_FIRST));
                 assertThrows(ScramException.class, () -> server.respond(message));
                 assertThrows(ScramException.class, () -> server.respond(bytes(CLIENT_FINAL)));
@@ -163,7 +167,7 @@ class ScramTest {
         assertNotEquals(challenge, challenge(users(ScramUsers.initialText()), "nobody"));
         for (String user : List.of("user", "nobody")) {
             ScramClient client = new ScramClient(new ScramLogin(user, "pen".toCharArray()));
-            ScramServer server = new ScramServer(USERS);
+            ScramServer server = new ScramServer(USERS, SHA_256);
             byte[] proof = client.finalMessage(server.respond(client.firstMessage()));
             assertEquals(
                     "wrong user name or password",
@@ -215,17 +219,18 @@ class ScramTest {
 
     /** Runs an exchange whose final message is correctly signed. */
     private static ScramServer finish(String header, String withoutProof) throws ScramException {
-        ScramServer server = new ScramServer(USERS, SERVER_NONCE);
+        ScramServer server = new ScramServer(USERS, SHA_256, SERVER_NONCE);
         server.respond(bytes(header + FIRST_BARE));
-        byte[] key = Scram.clientKey(LOGIN.saltedPassword(SALT, 4096));
-        byte[] signature = Scram.hmac(Scram.hash(key), FIRST_BARE + "," + SERVER_FIRST + "," + withoutProof);
+        byte[] key = SHA_256.clientKey(LOGIN.saltedPassword(SALT, 4096));
+        byte[] signature = SHA_256.hmac(SHA_256.digest(key), FIRST_BARE + "," + SERVER_FIRST + "," + withoutProof);
         server.respond(bytes(withoutProof + ",p=" + Scram.base64(Scram.xor(key, signature))));
         return server;
     }
 
     private static String challenge(ScramUsers users, String user) throws ScramException {
         return new String(
-                new ScramServer(users, SERVER_NONCE).respond(bytes(CLIENT_FIRST.replace("user", user))), UTF_8);
+                new ScramServer(users, SHA_256, SERVER_NONCE).respond(bytes(CLIENT_FIRST.replace("user", user))),
+                UTF_8);
     }
 
     private static ScramUsers users(String text) {

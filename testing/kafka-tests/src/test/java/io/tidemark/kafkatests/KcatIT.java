@@ -53,7 +53,7 @@ class KcatIT {
     }
 
     @Test
-    void logsInWithScramOverTls() throws Exception {
+    void logsInWithEveryMechanismOverTls() throws Exception {
         DevelopmentCa ca = DevelopmentCa.create(directory);
         Path users = directory.resolve("users");
         ScramCredentialsFile.at(users).put("alice", "correct-password".toCharArray());
@@ -68,16 +68,20 @@ class KcatIT {
                 .start()) {
             String login = " -X security.protocol=SASL_SSL -X ssl.ca.location="
                     + ca.trustStore().getFileName()
-                    + " -X sasl.mechanism=SCRAM-SHA-256 -X sasl.username=alice -X sasl.password=";
-            kcat(secure, "-P -t secrets" + login + "correct-password", values(0, 300))
+                    + " -X sasl.username=alice -X sasl.mechanism=";
+            String password = " -X sasl.password=correct-password";
+            kcat(secure, "-P -t secrets" + login + "SCRAM-SHA-256" + password, values(0, 300))
                     .lines();
-            Result rejected = kcat(secure, "-P -t secrets" + login + "wrong-password", List.of("rejected"));
+            Result rejected =
+                    kcat(secure, "-P -t secrets" + login + "PLAIN -X sasl.password=wrong", List.of("rejected"));
             assertNotEquals(0, rejected.exitCode());
             assertTrue(rejected.errors().contains("SASL authentication error"), rejected.errors());
-            assertEquals(
-                    values(0, 300),
-                    kcat(secure, "-C -e -t secrets" + login + "correct-password", List.of())
-                            .lines());
+            for (String mechanism : List.of("SCRAM-SHA-512", "PLAIN")) {
+                assertEquals(
+                        values(0, 300),
+                        kcat(secure, "-C -e -t secrets" + login + mechanism + password, List.of())
+                                .lines());
+            }
         }
     }
 
