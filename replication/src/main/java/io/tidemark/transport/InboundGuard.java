@@ -23,6 +23,8 @@ final class InboundGuard {
     /** Null unless the connection counts as a client. */
     private @Nullable String clientAddress;
 
+    private boolean hasReadSocket;
+    private boolean hasReadRequest;
     private long requestNs;
     private long silentNs;
     private long replyNs;
@@ -60,7 +62,19 @@ final class InboundGuard {
         return account != null && account.isWaiting();
     }
 
+    /** Precedes every read, also those of a TLS handshake. */
+    void onSocketRead() {
+        if (!hasReadSocket) {
+            hasReadSocket = true;
+            owner.onHandshakeStarted(this);
+        }
+    }
+
     void onBytes() {
+        if (!hasReadRequest) {
+            hasReadRequest = true;
+            owner.onHandshakeStarted(this);
+        }
         silentNs = 0;
         idleNs = 0;
     }
@@ -87,10 +101,7 @@ final class InboundGuard {
         final InboundLimits.Timeouts timeouts = limits.timeouts();
         final MemoryAccount memory = account;
         if (memory == null) {
-            if (requestNs >= timeouts.handshakeNs()) {
-                close(ConnectionProblem.HANDSHAKE_TIMEOUT);
-            }
-            requestNs += intervalNs;
+            checkHandshake(intervalNs, timeouts);
             return;
         }
         connection.updateMemory();
@@ -102,6 +113,21 @@ final class InboundGuard {
             close(memory.isWaiting() ? ConnectionProblem.MEMORY_TIMEOUT : ConnectionProblem.REQUEST_TIMEOUT);
         } else if (clientAddress != null && idleNs - intervalNs >= timeouts.idleNs()) {
             connection.close();
+        }
+    }
+
+    /** A peer may be quiet before its first byte, and between the TLS handshake and its first request. */
+    private void checkHandshake(long intervalNs, InboundLimits.Timeouts timeouts) {
+        if (hasReadRequest || (hasReadSocket && !connection.isOpen())) {
+            if (requestNs >= timeouts.handshakeNs()) {
+                close(ConnectionProblem.HANDSHAKE_TIMEOUT);
+            }
+            requestNs += intervalNs;
+        } else {
+            if (idleNs >= timeouts.idleNs()) {
+                connection.close();
+            }
+            idleNs += intervalNs;
         }
     }
 

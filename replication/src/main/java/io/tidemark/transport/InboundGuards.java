@@ -71,6 +71,13 @@ final class InboundGuards {
         limits.problems().onProblem(problem, details);
     }
 
+    /** Makes a connection that was quiet the last to be closed for a new one. */
+    void onHandshakeStarted(InboundGuard guard) {
+        if (handshaking.remove(guard)) {
+            handshaking.add(guard);
+        }
+    }
+
     void onAdmitted(InboundGuard guard) {
         handshaking.remove(guard);
     }

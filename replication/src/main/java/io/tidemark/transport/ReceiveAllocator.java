@@ -49,7 +49,11 @@ final class ReceiveAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
             if (replies != null) {
                 return replies.lend();
             }
-            return buffer.lend(guard == null ? ReceiveBuffer.CAPACITY : guard.readBytesMax());
+            if (guard == null) {
+                return buffer.lend(ReceiveBuffer.CAPACITY);
+            }
+            guard.onSocketRead();
+            return buffer.lend(guard.readBytesMax());
         }
 
         @Override

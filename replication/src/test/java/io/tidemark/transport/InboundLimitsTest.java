@@ -94,6 +94,41 @@ class InboundLimitsTest {
     }
 
     @Test
+    void shouldStartTheHandshakeTimeoutWithTheFirstBytes() throws IOException {
+        Served quiet = open();
+        Served late = open();
+        pass(HOUR_NS * 3 / 4);
+        sendFrame(sockets.get(1), late);
+        pass(HOUR_NS / 2);
+        assertTrue(quiet.isClosed());
+        assertFalse(late.isClosed());
+        assertEquals(List.of(), problems);
+        pass(HOUR_NS);
+        assertEquals(List.of(ConnectionProblem.HANDSHAKE_TIMEOUT), problems);
+    }
+
+    @Test
+    void shouldEvictAQuietConnectionBeforeAnOlderOneThatBeganItsHandshake() throws IOException {
+        for (int i = 0; i < InboundGuards.HANDSHAKES_MIN; i++) {
+            open();
+        }
+        sendFrame(sockets.get(0), served.get(0));
+        open();
+        until(served.get(1)::isClosed);
+        assertFalse(served.get(0).isClosed());
+    }
+
+    private void sendFrame(Socket socket, Served receiver) throws IOException {
+        socket.getOutputStream()
+                .write(ByteBuffer.allocate(16)
+                        .order(ByteOrder.LITTLE_ENDIAN)
+                        .putInt(12)
+                        .putInt(8)
+                        .array());
+        until(() -> !receiver.payloads.isEmpty());
+    }
+
+    @Test
     void shouldAdmitBrokersWhenClientsAreAtTheLimit() throws IOException {
         for (int i = 0; i < CLIENTS_MAX; i++) {
             admitted(false);

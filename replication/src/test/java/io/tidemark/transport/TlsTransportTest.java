@@ -247,6 +247,16 @@ class TlsTransportTest {
     }
 
     @Test
+    void shouldTreatAQuietConnectionAsIdleAfterItsTlsHandshake() {
+        NettyTransport server = listen(mutual());
+        connected(ca.config("alice"));
+        Objects.requireNonNull(server.guards()).check(HOUR_NS);
+        Objects.requireNonNull(server.guards()).check(HOUR_NS);
+        until(last()::isClosed);
+        assertEquals(List.of(), problems);
+    }
+
+    @Test
     void shouldKeepServingAfterAMalformedHandshake() throws IOException {
         listen(mutual());
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
