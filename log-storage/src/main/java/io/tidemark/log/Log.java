@@ -261,6 +261,16 @@ public final class Log implements AutoCloseable {
         }
     }
 
+    /** Like {@link #append(DirectBuffer, int, int, int)}, with rules that replace those of the configuration. */
+    public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
+        ownership.enter();
+        try {
+            return appender.append(batch, index, length, leaderEpoch, rules);
+        } finally {
+            ownership.exit();
+        }
+    }
+
     /** Returns the append time that the last append set, or -1 if it set none. Call it on the writer's thread. */
     public long lastAppendTimeMs() {
         return appender.lastAppendTimeMs();
@@ -691,6 +701,19 @@ public final class Log implements AutoCloseable {
      */
     public long maxTimestamp() {
         return reader.maxTimestamp();
+    }
+
+    /**
+     * Finds the first of the records with the largest timestamp, from the log start on. Thread-safe. Uses the time
+     * index, and reads the batch headers of a segment whose largest timestamp is outside the range.
+     *
+     * @param endOffset the end of the range, exclusive
+     * @return its offset, with the exception of {@link #offsetForTimestamp} for a missing codec; {@link #NO_OFFSET}
+     *     when no record in the range has a timestamp
+     * @throws StorageException if a read fails or the log is corrupt
+     */
+    public long offsetOfMaxTimestamp(long endOffset) {
+        return reader.offsetOfMaxTimestamp(endOffset);
     }
 
     /**

@@ -302,6 +302,15 @@ public final class RecordBatch {
     }
 
     /**
+     * Describes each record of a batch that is to be appended, without loading keys or values.
+     *
+     * @throws InvalidBatchException at the first record that cannot be decompressed or is malformed
+     */
+    public void summarizeRecords(RecordSummaryHandler handler) {
+        SharedRecordStreams.summarize(buffer, index, size, handler);
+    }
+
+    /**
      * Returns a copy of the encoded records, decompressed if necessary.
      *
      * @return new bytes

@@ -205,6 +205,11 @@ public final class RecordStream implements AutoCloseable {
         countRecord();
     }
 
+    /** Returns the size that the next record claims, without advancing or validating it. */
+    int nextSize() {
+        return readLength() ? peekedBytes() + rest : 0;
+    }
+
     /** Sets {@link #rest} to the next record's length, without advancing. */
     private boolean readLength() {
         in.require(Varint.INT_BYTES_MAX);

@@ -2,6 +2,7 @@ package io.tidemark.log.codec;
 
 import io.tidemark.log.Compression;
 import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.RecordSummaryHandler;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordFields;
@@ -77,6 +78,23 @@ public final class SharedRecordStreams {
                 }
             }
             return -1;
+        } finally {
+            release(stream);
+        }
+    }
+
+    /** Passes the records of a new batch to a handler. Throws at the first malformed one. */
+    public static void summarize(DirectBuffer batch, int index, int size, RecordSummaryHandler handler) {
+        final long baseTimestamp = baseTimestamp(batch, index);
+        final RecordStream stream = acquire();
+        try {
+            stream.open(batch, index, size, HISTORY_MAX);
+            while (stream.hasNext()) {
+                final int bytes = stream.nextSize();
+                requireValid(stream.skim(), stream, BatchDescriptor.baseOffset(batch, index));
+                final RecordFields record = stream.record();
+                handler.onRecord(baseTimestamp + record.timestampDelta(), record.keyLength() >= 0, bytes);
+            }
         } finally {
             release(stream);
         }

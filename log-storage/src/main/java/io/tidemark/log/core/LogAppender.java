@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.AppendRules;
 import io.tidemark.log.CorruptBatchException;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
@@ -24,6 +25,7 @@ import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.SegmentWriter;
 import java.io.IOException;
+import java.time.Duration;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +43,7 @@ public final class LogAppender {
     private final RecordFields record = new RecordFields();
     private final AppendTimeStamp stamp = new AppendTimeStamp();
     private final boolean isGathering;
-    private final long timestampDifferenceMaxMs;
+    private AppendRules configured;
     private boolean isHeld;
     private boolean hasGapMarker;
     private long appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
@@ -54,7 +56,7 @@ public final class LogAppender {
         this.state = state;
         sizeLimit = state.callbacks().sizeLimit();
         isGathering = state.config().durability() == LogDurability.FSYNCED;
-        timestampDifferenceMaxMs = state.config().timestampDifferenceMax().toMillis();
+        configured = new AppendRules(state.batchBytesMax(), state.config().timestampType(), state.config().timestampDifferenceMax());
     }
 
     /** Returns the next offset, counting buffered batches. */
@@ -96,8 +98,21 @@ public final class LogAppender {
     }
 
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
+        return append(batch, index, length, leaderEpoch, configuredRules());
+    }
+
+    /** Only the timestamp type changes when an open log is reconfigured. */
+    private AppendRules configuredRules() {
+        final TimestampType type = state.config().timestampType();
+        if (type != configured.timestampType()) {
+            configured = new AppendRules(configured.batchBytesMax(), type, configured.timestampDifferenceMax());
+        }
+        return configured;
+    }
+
+    public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
         state.requireWritable();
-        BatchDefect defect = checked(batch, index, length, state.batchBytesMax());
+        BatchDefect defect = checked(batch, index, length, rules.batchBytesMax());
         if (defect == BatchDefect.NONE && BatchDescriptor.sizeInBytes(batch, index) != length) {
             defect = BatchDefect.BAD_LENGTH;
         }
@@ -108,9 +123,9 @@ public final class LogAppender {
             defect = checkRecords(batch, index, length);
         }
         if (defect != BatchDefect.NONE) {
-            throw rejected(defect, batch, index, length);
+            throw rejected(defect, batch, index, length, rules.batchBytesMax());
         }
-        return appendValid(batch, index, length, leaderEpoch);
+        return appendValid(batch, index, length, leaderEpoch, rules);
     }
 
     /** Appends a batch that a builder has just encoded and checksummed, so only this log's limits need checking. */
@@ -122,22 +137,22 @@ public final class LogAppender {
             return append(batch, 0, length, leaderEpoch);
         }
         state.requireWritable();
-        return appendValid(batch, 0, length, leaderEpoch);
+        return appendValid(batch, 0, length, leaderEpoch, configuredRules());
     }
 
-    private long appendValid(DirectBuffer batch, int index, int length, int leaderEpoch) {
+    private long appendValid(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
         final long baseOffset = end();
         final long count = BatchDescriptor.recordCount(batch, index);
         if (baseOffset > Long.MAX_VALUE - 1 - count) {
-            throw rejected(BatchDefect.BAD_OFFSET, batch, index, length);
+            throw rejected(BatchDefect.BAD_OFFSET, batch, index, length, rules.batchBytesMax());
         }
         if (sizeLimit.appliesTo(state.config())) {
             sizeLimit.take(state.partition(), length);
             rollForSizeLimit();
         }
         startEpoch(leaderEpoch);
-        final boolean isStamped = state.config().timestampType() == TimestampType.APPEND_TIME
-                || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index));
+        final boolean isStamped = rules.timestampType() == TimestampType.APPEND_TIME
+                || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index), rules.timestampDifferenceMax());
         store(batch, index, length, baseOffset, leaderEpoch, isStamped);
         announceMarker(batch, index);
         return baseOffset;
@@ -157,12 +172,12 @@ public final class LogAppender {
         }
     }
 
-    private boolean isFarFromClock(long timestamp) {
-        if (timestampDifferenceMaxMs == Long.MAX_VALUE) {
+    private boolean isFarFromClock(long timestamp, Duration differenceMax) {
+        if (differenceMax.compareTo(LogConfig.FOREVER) >= 0) {
             return false;
         }
         final long nowMs = state.storeClock().wallClock().time();
-        return Math.max(timestamp, nowMs) - Math.min(timestamp, nowMs) > timestampDifferenceMaxMs;
+        return Math.max(timestamp, nowMs) - Math.min(timestamp, nowMs) > differenceMax.toMillis();
     }
 
     /** The leader parses the records under every codec, so that unreadable ones never enter the log. */
@@ -190,7 +205,7 @@ public final class LogAppender {
             }
             final long end = end();
             if (defect != BatchDefect.NONE) {
-                throw rejected(defect, batches, at, left);
+                throw rejected(defect, batches, at, left, state.batchBytesMax());
             }
             final long baseOffset = BatchDescriptor.baseOffset(batches, at);
             final int epoch = BatchDescriptor.leaderEpoch(batches, at);
@@ -252,10 +267,10 @@ public final class LogAppender {
                 : BatchValidator.checkCrc(batch, index, (int) BatchDescriptor.sizeInBytes(batch, index), checksum);
     }
 
-    private InvalidBatchException rejected(BatchDefect defect, DirectBuffer batch, int index, int length) {
+    private InvalidBatchException rejected(BatchDefect defect, DirectBuffer batch, int index, int length, int bytesMax) {
         final String message = defect.textAt(batch, index, length) + ": log=" + state.partition() + ", logEndOffset="
                 + end() + ", index=" + index + ", length=" + length + ", batchBytesMax="
-                + state.batchBytesMax()
+                + bytesMax
                 + "; nothing of the batch was stored, "
                 + (defect == BatchDefect.TOO_LARGE ? "split it or raise the limit" : "build it again");
         return defect.isCorruption() ? new CorruptBatchException(message) : new InvalidBatchException(message);

@@ -18,6 +18,7 @@ import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.ToLongFunction;
 import org.agrona.DirectBuffer;
 
 /**
@@ -261,23 +262,41 @@ public final class LogReader {
      * @return milliseconds, -1 when there is none
      */
     public long maxTimestamp() {
+        return inStableView(view -> {
+            long greatest = BatchDescriptor.NO_TIMESTAMP;
+            for (int i = 0; i < view.segmentCount(); i++) {
+                greatest = Math.max(greatest, view.segment(i).maxTimestamp());
+            }
+            return greatest;
+        });
+    }
+
+    /** See {@link Log#offsetOfMaxTimestamp}. */
+    public long offsetOfMaxTimestamp(long endOffset) {
+        return inStableView(view -> new MaxTimestampSearch(view, endOffset).run());
+    }
+
+    /** Repeats a search until the segments have not changed during it. */
+    private long inStableView(ToLongFunction<LogView> search) {
         while (true) {
             state.requireOpen();
             final LogView view = state.view();
-            long greatest = BatchDescriptor.NO_TIMESTAMP;
+            long result = Log.NO_OFFSET;
             StorageException problem = null;
             try {
-                for (int i = 0; i < view.segmentCount(); i++) {
-                    greatest = Math.max(greatest, view.segment(i).maxTimestamp());
-                }
+                result = search.applyAsLong(view);
             } catch (final StorageException e) {
                 problem = e;
+            } catch (final InternalError e) {
+                problem = state.unreadable("search=maxTimestamp", e);
             }
+            // Closing retires the segments without a new view.
+            state.requireOpen();
             if (state.view() == view) {
                 if (problem != null) {
                     throw problem;
                 }
-                return greatest;
+                return result;
             }
         }
     }

@@ -333,13 +333,18 @@ public final class Segment {
 
     /** See {@link TimeIndex#floorBelow}. Requires a lease. */
     public long offsetBelow(long timestamp) {
+        return timesForReader().floorBelow(timestamp);
+    }
+
+    /** Requires a lease for as long as the index is used. */
+    public TimeIndex timesForReader() {
         final TimeIndex known = indexes.timesInMemory();
         if (known != null) {
-            return known.floorBelow(timestamp);
+            return known;
         }
-        final long found = times().floorBelow(timestamp);
+        final TimeIndex loaded = times();
         countIndexes();
-        return found;
+        return loaded;
     }
 
     /** Requires a lease. */

@@ -98,12 +98,21 @@ public final class TimeIndex {
 
     /** Returns a relative offset up to which all batches are older than the timestamp, or {@link #NO_ENTRY}. */
     public long floorBelow(long timestamp) {
-        final int n = entryCount();
+        return lastOffsetWhere(0, timestamp);
+    }
+
+    /** Returns the relative offset of the last entry that is below the given one, or {@link #NO_ENTRY}. */
+    public long entryBefore(long relativeOffset) {
+        return lastOffsetWhere(1, relativeOffset);
+    }
+
+    /** Finds the last entry whose value in a slot is below a limit. */
+    private long lastOffsetWhere(int slot, long limit) {
         int low = 0;
-        int high = n - 1;
+        int high = entryCount() - 1;
         while (low <= high) {
             final int middle = (low + high) >>> 1;
-            if (entries.get(middle * SLOTS) < timestamp) {
+            if (entries.get(middle * SLOTS + slot) < limit) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
