@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the search for the largest timestamp with a scan, for every end offset. */
 class MaxTimestampLookupTest {
+    private static final List<Compression> CODECS = List.of(Compression.values());
     private static final LogConfig CONFIG = LogConfig.builder()
             .segmentBytes(1024)
             .batchBytesMax(1024)
@@ -32,8 +33,7 @@ class MaxTimestampLookupTest {
         try (Log log = Log.openSingleWriter(directory, CONFIG)) {
             assertMatchesScan(log);
             for (int i = 0; i < 40; i++) {
-                final BatchBuilder batch =
-                        new BatchBuilder(1024).compression(Compression.values()[i % Compression.values().length]);
+                final BatchBuilder batch = new BatchBuilder(1024).compression(CODECS.get(i % CODECS.size()));
                 for (int left = random.nextInt(1, 5); left > 0; left--) {
                     final byte[] key = {(byte) random.nextInt(25)};
                     batch.append(100 + trend * i + random.nextInt(8), key, new byte[10]);

@@ -166,6 +166,7 @@ final class RoleDriver {
             }
             onChange.run();
             if (slot.handle != null) {
+                slot.handle.settings().configure(topic.config());
                 logs.configure(slot.topicPartition(), topic);
                 save(slot);
             }
@@ -350,6 +351,7 @@ final class RoleDriver {
                     opening--;
                     slot.isOpening = false;
                     slot.handle = handle;
+                    handle.settings().configure(topicOf(slot).config());
                     logs.configure(name, topicOf(slot));
                     slot.saved = null;
                     save(slot);

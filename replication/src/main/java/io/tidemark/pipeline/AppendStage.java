@@ -9,11 +9,9 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
-import io.tidemark.log.LogConfig;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.TimestampType;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionFollower;
 import io.tidemark.partition.PartitionId;
@@ -226,12 +224,13 @@ final class AppendStage {
 
     private void append(ReplicationEvent event, LanePartition partition, DirectBuffer buffer) {
         ProducerTable producers = partition.handle.producers();
+        TopicRules rules = partition.handle.settings().rules();
         long producerId = batch.producerId();
         short producerEpoch = batch.producerEpoch();
         int baseSequence = batch.baseSequence();
         int records = batch.recordCount();
         ProducerTable.Check check = producers.check(producerId, producerEpoch, baseSequence, records);
-        if (producers.hasEvicted() && rejectIfEvicted(event, partition, check)) {
+        if (producers.hasEvicted() && rejectIfEvicted(event, partition, check, rules)) {
             return;
         }
         if (event.isConditional && check != ProducerTable.Check.DUPLICATE) {
@@ -249,7 +248,9 @@ final class AppendStage {
         switch (check) {
             case APPEND -> {
                 faults.touch(partition);
-                event.baseOffset = store(event, partition, buffer);
+                if (!store(event, partition, buffer, rules)) {
+                    return;
+                }
                 event.appendTimeMs = partition.log.lastAppendTimeMs();
                 long timestamp = event.appendTimeMs < 0 ? batch.maxTimestamp() : event.appendTimeMs;
                 event.nextOffset = partition.log.logEndOffset();
@@ -269,7 +270,8 @@ final class AppendStage {
             case DUPLICATE -> {
                 event.baseOffset = producers.duplicateBaseOffset();
                 event.nextOffset = producers.duplicateNextOffset();
-                if (partition.log.config().timestampType() == TimestampType.APPEND_TIME) {
+                if (rules.usesAppendTime()
+                        || (rules.replacesFarTimestamps() && producers.duplicateTimestamp() != batch.maxTimestamp())) {
                     event.appendTimeMs = producers.duplicateTimestamp();
                 }
             }
@@ -281,7 +283,8 @@ final class AppendStage {
     }
 
     /** Rejects a batch that only an evicted entry of the producer table could have shown to be a duplicate. */
-    private boolean rejectIfEvicted(ReplicationEvent event, LanePartition partition, ProducerTable.Check check) {
+    private boolean rejectIfEvicted(
+            ReplicationEvent event, LanePartition partition, ProducerTable.Check check, TopicRules rules) {
         boolean isUnverified = event.isConditional
                 ? event.expectedOffset == AppendConditions.NONE
                 : check == ProducerTable.Check.APPEND && batch.baseSequence() == 0;
@@ -289,9 +292,8 @@ final class AppendStage {
             return false;
         }
         // An earlier attempt may have been stored with the leader's time, which can be behind the producer's.
-        boolean isStoredAsSent = partition.log.config().timestampType() == TimestampType.CREATE_TIME
-                && (partition.log.config().timestampDifferenceMax().equals(LogConfig.FOREVER)
-                        || batch.maxTimestamp() <= wallClock.time());
+        boolean isStoredAsSent =
+                !rules.usesAppendTime() && (!rules.replacesFarTimestamps() || batch.maxTimestamp() <= wallClock.time());
         long timestamp = isStoredAsSent ? batch.maxTimestamp() : Long.MIN_VALUE;
         ProducerTable producers = partition.handle.producers();
         if (!producers.rejectIfEvicted(batch.producerId(), batch.producerEpoch(), batch.baseSequence(), timestamp)) {
@@ -306,21 +308,40 @@ final class AppendStage {
         return true;
     }
 
-    private long store(ReplicationEvent event, LanePartition partition, DirectBuffer buffer) {
+    /** Appends the batch and sets the event's base offset, or fails the event and returns false. */
+    private boolean store(ReplicationEvent event, LanePartition partition, DirectBuffer buffer, TopicRules rules) {
         if (event.source == null && GroupsTopic.hasId(partition.id.topicId())) {
             // A coordinator sets the offset and epoch itself, and the limits for producers do not apply to it.
             partition.log.appendReplicated(buffer, event.index, event.length, leaderEpoch(partition));
-            return batch.baseOffset();
+            event.baseOffset = batch.baseOffset();
+            return true;
+        }
+        if ((event.length > rules.size().bytes() || rules.limitsTimestamps())
+                && new RecordCheck(partition, rules, wallClock.time()).rejects(event, batch)) {
+            return false;
         }
         try {
-            return partition.log.append(buffer, event.index, event.length, leaderEpoch(partition));
+            event.baseOffset = appendOrCorrect(event, partition, buffer, rules);
+            return true;
+        } catch (InvalidBatchException e) {
+            if (batch.isValid() && new RecordCheck(partition, rules, wallClock.time()).rejects(event, batch)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    private long appendOrCorrect(
+            ReplicationEvent event, LanePartition partition, DirectBuffer buffer, TopicRules rules) {
+        try {
+            return partition.log.append(buffer, event.index, event.length, leaderEpoch(partition), rules.log());
         } catch (InvalidBatchException e) {
             DirectBuffer corrected = event.localRequest == null ? null : MaxTimestamp.corrected(batch);
             if (corrected == null) {
                 throw e;
             }
             batch.wrap(corrected, 0, event.length);
-            return partition.log.append(corrected, 0, event.length, leaderEpoch(partition));
+            return partition.log.append(corrected, 0, event.length, leaderEpoch(partition), rules.log());
         }
     }
 

@@ -132,7 +132,15 @@ final class CompletionStage {
             return;
         }
         event.replied = true;
-        if (event.type == EventType.PRODUCE) {
+        byte[] recordErrors = event.bytes;
+        if (event.type == EventType.PRODUCE
+                && recordErrors != null
+                && source.connection().isInProcess()) {
+            encodeProduce(event.correlationId, code, -1, -1, message);
+            source.connection()
+                    .send(writer.buffer(), 0, writer.length(), new UnsafeBuffer(recordErrors), 0, recordErrors.length);
+            source.onSent();
+        } else if (event.type == EventType.PRODUCE) {
             replyProduce(source, event.correlationId, code, -1, -1, message);
         } else if (event.type == EventType.OFFSETS) {
             replyOffsets(source, event, code);

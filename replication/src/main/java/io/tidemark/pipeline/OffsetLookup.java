@@ -26,7 +26,7 @@ final class OffsetLookup {
             event.found = new Found(end.endOffset(), -1, end.epoch());
         } else if (event.findTimestamp == Schema.FIND_REPLICA_LAG) {
             event.found = new Found(replicaLag(partition, state), -1, -1);
-        } else if (event.findTimestamp >= 0) {
+        } else if (event.findTimestamp >= 0 || event.findTimestamp == Schema.FIND_MAX_TIMESTAMP) {
             findByTime(event, partition);
         }
     }

@@ -97,7 +97,7 @@ final class ReplicationEvent {
     /** The cluster id, or the reason for a fence. */
     @Nullable
     String text;
-    /** An encoded reply for {@link #connectionId}. */
+    /** An encoded reply for {@link #connectionId}, or the record errors of a rejected batch. */
     byte @Nullable [] bytes;
 
     /** A log with work for its owner. */

@@ -10,6 +10,7 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.pipeline.OffsetLookup.Found;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.Schema;
 
 /**
  * Finds an offset by time on a loader thread, because the search may read any part of the log. The request then passes
@@ -45,7 +46,9 @@ final class TimeLookup extends Load {
     @Override
     protected void run() {
         Log log = partition.log;
-        long offset = log.offsetForTimestamp(timestamp);
+        long offset = timestamp == Schema.FIND_MAX_TIMESTAMP
+                ? log.offsetOfMaxTimestamp(highWatermark)
+                : log.offsetForTimestamp(timestamp);
         try (LogSlice slice = new LogSlice()) {
             if (offset != Log.NO_OFFSET && offset < highWatermark && log.read(offset, 1, highWatermark, slice)) {
                 RecordBatch batch = new RecordBatch().wrap(slice.buffer(), slice.index(), slice.length());

@@ -108,7 +108,9 @@ public enum ErrorCode {
     /** The login failed, or the broker requires one. */
     AUTHENTICATION_FAILED(49, false, "the login failed, or the broker requires one"),
     /** The caller lacks the right for this request. */
-    AUTHORIZATION_FAILED(50, false, "the caller lacks the right for this request");
+    AUTHORIZATION_FAILED(50, false, "the caller lacks the right for this request"),
+    /** A record's timestamp is further from the leader's clock than its topic allows. */
+    INVALID_TIMESTAMP(51, false, "a record's timestamp is outside the limits of its topic");
 
     private static final ErrorCode[] CODES = values();
 
@@ -146,7 +148,8 @@ public enum ErrorCode {
 
     /** Returns this code, or a general one that is equally retriable if the peer's schema version lacks it. */
     public ErrorCode forPeer(int schemaVersion) {
-        if (schemaVersion > 0 || code <= RECORDS_LOST.code) {
+        int sinceVersion = code <= RECORDS_LOST.code ? 0 : code <= AUTHORIZATION_FAILED.code ? 1 : 2;
+        if (schemaVersion >= sinceVersion) {
             return this;
         }
         return retriable ? REQUEST_TIMED_OUT : INVALID_REQUEST;

@@ -13,6 +13,9 @@ public final class Schema {
     /** As an offsets request's {@code findTimestamp}, asks for the slowest follower's lag in {@code foundOffset}. */
     public static final long FIND_REPLICA_LAG = -2;
 
+    /** As {@code findTimestamp}, asks for the first committed record with the largest timestamp. Since version 2. */
+    public static final long FIND_MAX_TIMESTAMP = -3;
+
     /** As an in-process consume request's {@code maxBytes}, asks for the usual reply without its batches. */
     public static final int NO_RECORDS = -1;
 

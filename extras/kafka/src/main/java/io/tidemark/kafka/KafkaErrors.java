@@ -48,6 +48,7 @@ final class KafkaErrors {
             case REQUEST_TIMED_OUT, BACK_PRESSURE -> Errors.REQUEST_TIMED_OUT;
             case CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
             case BATCH_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+            case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
             case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
             case DUPLICATE_SEQUENCE -> Errors.DUPLICATE_SEQUENCE_NUMBER;

@@ -8,8 +8,10 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
@@ -19,10 +21,16 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartit
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Finds the log start, the high watermark, or the first committed record at or after a time. */
+/** Finds the log start, the high watermark, or the first committed record at or after a time or with the largest. */
 final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
     private static final long LATEST = -1;
     private static final long EARLIEST = -2;
+    private static final long MAX_TIMESTAMP = -3;
+    private static final long EARLIEST_LOCAL = -4;
+    /** The first version for each special timestamp from -1 down. The last two ask about remote storage. */
+    private static final List<Integer> SPECIAL_SINCE = List.of(1, 1, 7, 8, 9, 11);
+
+    private static final int MAX_TIMESTAMP_SINCE_SCHEMA = 2;
     private static final long FORWARD_TIMEOUT_MS = 5_000;
     private static final int LEADER_EPOCH_SINCE = 4;
     private static final int OFFSET_NOT_AVAILABLE_SINCE = 5;
@@ -50,13 +58,13 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
                 long timestamp = partition.timestamp();
                 if (id == null) {
                     result.setErrorCode(topic.error().code());
-                } else if (timestamp < EARLIEST) {
+                } else if (!isSupported(timestamp, call.version())) {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else if (!seen.add(id)) {
                     result.setErrorCode(Errors.INVALID_REQUEST.code());
                 } else {
                     gathered.add();
-                    requests.offsets(id, partition.currentLeaderEpoch(), Math.max(UNSET, timestamp), UNSET, reply -> {
+                    requests.offsets(id, partition.currentLeaderEpoch(), findTimestamp(timestamp), UNSET, reply -> {
                         fill(result, timestamp, reply, call.version());
                         if (reply.code() == ErrorCode.NOT_LEADER.code()) {
                             askLeader(id, partition, result, call, gathered);
@@ -67,6 +75,16 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
             }
         }
         gathered.done();
+    }
+
+    private static boolean isSupported(long timestamp, short version) {
+        return timestamp >= 0
+                || (timestamp >= -SPECIAL_SINCE.size() && version >= SPECIAL_SINCE.get((int) -timestamp - 1));
+    }
+
+    /** Without a search, the reply has no found offset, which is Kafka's result for a log without remote storage. */
+    private static long findTimestamp(long timestamp) {
+        return timestamp == MAX_TIMESTAMP ? Schema.FIND_MAX_TIMESTAMP : Math.max(UNSET, timestamp);
     }
 
     /** Versions of librdkafka ask the follower that they read from, and retry there for as long as it rejects them. */
@@ -81,12 +99,12 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
                 .map(known -> image.brokers().get(known.state().leader().broker()))
                 .orElse(null);
         if (leader == null
-                || leader.schemaVersion() == 0
+                || leader.schemaVersion() < (wanted.timestamp() == MAX_TIMESTAMP ? MAX_TIMESTAMP_SINCE_SCHEMA : 1)
                 || !FetchState.of(broker, call.session()).requests().allowsFollower()) {
             return;
         }
         MessageWriter request = PartitionRequests.encodeOffsets(
-                broker.writer(), id, wanted.currentLeaderEpoch(), Math.max(UNSET, wanted.timestamp()), UNSET);
+                broker.writer(), id, wanted.currentLeaderEpoch(), findTimestamp(wanted.timestamp()), UNSET);
         gathered.add();
         call.session()
                 .sendAsBroker(
@@ -110,7 +128,7 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
             result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
         } else if (code != ErrorCode.NONE) {
             result.setErrorCode(PartitionRequests.error(code).code());
-        } else if (timestamp == EARLIEST) {
+        } else if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
             result.setOffset(reply.logStartOffset());
         } else if (timestamp == LATEST) {
             result.setOffset(reply.endOffset()).setLeaderEpoch(reply.leaderEpoch());

@@ -7,8 +7,10 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.RecordError;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import java.util.Objects;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -16,6 +18,7 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -30,6 +33,9 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
     private static final int MAGIC_INDEX = 16;
     private static final int MAGIC = 2;
     private static final int STORAGE_ERROR_SINCE = 4;
+
+    /** Per reply, because a small compressed batch can hold many invalid records. */
+    private static final int RECORD_ERRORS_MAX = 4096;
 
     private record Rejection(Errors error, @Nullable String message) {}
 
@@ -49,6 +55,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
     public void handle(ProduceRequestData request, KafkaCall call) {
         ProduceResponseData response = new ProduceResponseData();
         GatheredReply gathered = new GatheredReply(call, response);
+        RecordErrors recordErrors = new RecordErrors();
         boolean hasRejection = false;
         for (TopicProduceData data : request.topicData()) {
             RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.WRITE, data.name());
@@ -68,7 +75,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                     hasRejection = true;
                     result.setErrorCode(rejection.error().code()).setErrorMessage(rejection.message());
                 } else {
-                    new Append(Objects.requireNonNull(id), call, result, gathered).send(request);
+                    new Append(Objects.requireNonNull(id), call, result, gathered, recordErrors).send(request);
                 }
             }
         }
@@ -99,11 +106,12 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                     "only message format 2 is supported: magic=" + bytes.getByte(MAGIC_INDEX)
                             + "; use a client for Kafka 0.11 or later");
         }
-        if (length > broker.config().batchBytesMax()) {
+        BatchSizeLimit limit = BatchSizeLimit.of(
+                Objects.requireNonNull(topic.state()).config().maxMessageBytes(),
+                broker.config().batchBytesMax());
+        if (length > limit.bytes()) {
             return new Rejection(
-                    Errors.MESSAGE_TOO_LARGE,
-                    "the batch is too large: bytes=" + length + ", batch.bytes.max="
-                            + broker.config().batchBytesMax() + "; send smaller batches, or raise the brokers' limit");
+                    Errors.MESSAGE_TOO_LARGE, "the batch is too large: bytes=" + length + ", " + limit.advice());
         }
         try {
             return batch.wrap(bytes, 0, length).isTransactional() ? TRANSACTIONAL : null;
@@ -123,18 +131,41 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
         };
     }
 
+    /** Lists invalid records in the results of one reply, up to its limit. */
+    private static final class RecordErrors {
+        private int left = RECORD_ERRORS_MAX;
+
+        void add(Frame frame, PartitionProduceResponse result) {
+            for (RecordError error :
+                    RecordError.decode(frame.buffer(), frame.payloadIndex(), frame.payloadLength(), left)) {
+                result.recordErrors()
+                        .add(new BatchIndexAndErrorMessage()
+                                .setBatchIndex(error.index())
+                                .setBatchIndexErrorMessage(error.message()));
+                left--;
+            }
+        }
+    }
+
     /** One batch in flight. */
     private final class Append {
         private final PartitionId id;
         private final KafkaCall call;
         private final PartitionProduceResponse result;
         private final GatheredReply gathered;
+        private final RecordErrors recordErrors;
 
-        Append(PartitionId id, KafkaCall call, PartitionProduceResponse result, GatheredReply gathered) {
+        Append(
+                PartitionId id,
+                KafkaCall call,
+                PartitionProduceResponse result,
+                GatheredReply gathered,
+                RecordErrors recordErrors) {
             this.id = id;
             this.call = call;
             this.result = result;
             this.gathered = gathered;
+            this.recordErrors = recordErrors;
         }
 
         void send(ProduceRequestData request) {
@@ -146,7 +177,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                     .partition(id.partition())
                     .leaderEpoch(UNSET)
                     .acks((byte) request.acks())
-                    .timeoutMs(request.timeoutMs());
+                    .timeoutMs(timeoutMs(request));
             int lane = broker.laneOf(id.topicId(), id.partition());
             call.session()
                     .send(
@@ -158,6 +189,18 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                             request.acks() == 0 ? null : this::onReply);
         }
 
+        /** As in Kafka, a timeout of 0 ends the wait for followers, but not for the leader's own fsync. */
+        private int timeoutMs(ProduceRequestData request) {
+            if (request.timeoutMs() > 0) {
+                return request.timeoutMs();
+            }
+            boolean isAlone = broker.image()
+                    .partition(id)
+                    .filter(known -> known.state().isr().size() == 1)
+                    .isPresent();
+            return isAlone ? AdminExchange.DEFAULT_TIMEOUT_MS : 0;
+        }
+
         private void onReply(Frame frame) {
             ProduceReplyDecoder reply =
                     broker.reader().produceReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
@@ -165,6 +208,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
             result.setBaseOffset(reply.baseOffset());
             if (code != ErrorCode.NONE) {
                 result.setErrorCode(error(code, call.version()).code()).setErrorMessage(reply.message());
+                recordErrors.add(frame, result);
             } else if (frame.payloadLength() == Long.BYTES) {
                 result.setLogAppendTimeMs(frame.buffer().getLong(frame.payloadIndex(), FrameDescriptor.BYTE_ORDER));
             }

@@ -56,7 +56,10 @@ public final class LogAppender {
         this.state = state;
         sizeLimit = state.callbacks().sizeLimit();
         isGathering = state.config().durability() == LogDurability.FSYNCED;
-        configured = new AppendRules(state.batchBytesMax(), state.config().timestampType(), state.config().timestampDifferenceMax());
+        configured = new AppendRules(
+                state.batchBytesMax(),
+                state.config().timestampType(),
+                state.config().timestampDifferenceMax());
     }
 
     /** Returns the next offset, counting buffered batches. */
@@ -267,7 +270,8 @@ public final class LogAppender {
                 : BatchValidator.checkCrc(batch, index, (int) BatchDescriptor.sizeInBytes(batch, index), checksum);
     }
 
-    private InvalidBatchException rejected(BatchDefect defect, DirectBuffer batch, int index, int length, int bytesMax) {
+    private InvalidBatchException rejected(
+            BatchDefect defect, DirectBuffer batch, int index, int length, int bytesMax) {
         final String message = defect.textAt(batch, index, length) + ": log=" + state.partition() + ", logEndOffset="
                 + end() + ", index=" + index + ", length=" + length + ", batchBytesMax="
                 + bytesMax

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.agent;
 
+import io.tidemark.wire.BatchSizeLimit;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -8,7 +9,7 @@ import java.util.Map;
 /** The batch size that every broker accepts, from their handshakes. The client thread writes; any thread may read. */
 public final class BatchLimit {
     /** The highest {@code batch.bytes.max} that a broker can have. */
-    public static final int HIGHEST_BYTES = 15 << 20;
+    public static final int HIGHEST_BYTES = BatchSizeLimit.HIGHEST_BYTES;
 
     /** The default {@code batch.bytes.max}, assumed for a broker that does not report its own. */
     static final int DEFAULT_BYTES = 1 << 20;

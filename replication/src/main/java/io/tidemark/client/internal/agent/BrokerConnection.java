@@ -138,7 +138,7 @@ public final class BrokerConnection implements ConnectionHandler {
     }
 
     /** Returns the peer's schema version, which is known after the handshake. */
-    int peerVersion() {
+    public int peerVersion() {
         return peerVersion;
     }
 

@@ -50,8 +50,8 @@ final class BatchSizes {
     }
 
     /** Returns the size to which a batch may be filled, which is at most {@code growth} times {@code batchBytes}. */
-    int fillBytes(int segmentBytes, int growth) {
-        final int bytesMax = Math.min(segmentBytes, limit.bytes());
+    int fillBytes(int topicBytesMax, int growth) {
+        final int bytesMax = Math.min(topicBytesMax, limit.bytes());
         final int factor = Math.min(limit.isKnown() ? Math.min(growth, growthMax) : 1, bytesMax / batchBytes);
         return factor == 0 ? bytesMax : Integer.highestOneBit(factor) * batchBytes;
     }

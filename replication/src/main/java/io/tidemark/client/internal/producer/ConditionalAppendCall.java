@@ -19,6 +19,7 @@ import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -32,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 final class ConditionalAppendCall extends Call<RecordPosition> {
     /** About two seconds, because a new topic or partition may reach a broker late. */
     private static final int REFRESHES_MAX = 40;
+
+    private static final int TOPIC_LIMIT_SINCE = 2;
 
     private final ConditionalBatch batch;
     private final ProducerIdentity identity;
@@ -151,10 +154,12 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
             isBuilt = true;
         }
         final int bytes = batch.builder().length();
-        if (leader.isReady() && bytes > leader.batchBytesMax()) {
-            reject(
-                    ErrorCode.BATCH_TOO_LARGE,
-                    "the batch is too large: sizeBytes=" + bytes + ", batch.bytes.max=" + leader.batchBytesMax());
+        // A broker that knows topics' limits decides itself, because the client's metadata may be out of date.
+        final BatchSizeLimit limit = new BatchSizeLimit(
+                leader.peerVersion() < TOPIC_LIMIT_SINCE ? leader.batchBytesMax() : BatchSizeLimit.HIGHEST_BYTES,
+                false);
+        if (leader.isReady() && bytes > limit.bytes()) {
+            reject(ErrorCode.BATCH_TOO_LARGE, "the batch is too large: sizeBytes=" + bytes + ", " + limit.advice());
         }
         return !result().isDone();
     }

@@ -56,7 +56,7 @@ final class PartitionQueue {
     /** Like {@link #hasBatches}, for a batch that is ready or full. */
     private volatile boolean hasFullBatch;
 
-    private volatile int segmentBytes = Integer.MAX_VALUE;
+    private volatile int topicBytesMax = Integer.MAX_VALUE;
     private volatile boolean areLimitsKnown;
     private volatile boolean windowFull;
     private volatile boolean waitsAtPool;
@@ -89,9 +89,13 @@ final class PartitionQueue {
         return partition;
     }
 
-    /** Sets the topic's segment size, which also limits a batch. Thread-safe. */
-    void segmentBytes(int bytes) {
-        segmentBytes = bytes;
+    /** Sets the size to which the topic's settings limit a batch. Thread-safe. */
+    void topicBytesMax(int bytes) {
+        topicBytesMax = bytes;
+    }
+
+    int topicBytesMax() {
+        return topicBytesMax;
     }
 
     /**
@@ -125,8 +129,8 @@ final class PartitionQueue {
 
     /** Enlarges the open batch, or else begins the next. Returns null if there is no memory. */
     private @Nullable ProducerBatch makeRoom(int contentBytes, NanoClock clock) {
-        final int ordinaryBytes = pool.sizes().fillBytes(segmentBytes, 1);
-        final int bytesMax = pool.sizes().fillBytes(segmentBytes, growth());
+        final int ordinaryBytes = pool.sizes().fillBytes(topicBytesMax, 1);
+        final int bytesMax = pool.sizes().fillBytes(topicBytesMax, growth());
         int bytes = open == null ? Integer.MAX_VALUE : open.bytesNeededFor(contentBytes);
         final ProducerBatch batch;
         if (open != null && bytes <= bytesMax) {

@@ -63,6 +63,7 @@ final class ProducerBatch {
     private boolean isReported;
     private int baseSequence;
     private long retryAtNs;
+    private long tooLargeMark;
     private ErrorCode lastCode = ErrorCode.NONE;
     private String lastFailure = "";
     private long baseOffset;
@@ -89,6 +90,14 @@ final class ProducerBatch {
         fillBytes = bytes;
     }
 
+    /** Returns the metadata mark of the first call, at which the batch was found too large. */
+    long tooLargeSince(long mark) {
+        if (tooLargeMark < 0) {
+            tooLargeMark = mark;
+        }
+        return tooLargeMark;
+    }
+
     /** Counts a failed attempt and returns their number. */
     int countFailure() {
         return ++failedAttempts;
@@ -110,6 +119,7 @@ final class ProducerBatch {
         isReported = false;
         baseSequence = -1;
         retryAtNs = nowNs;
+        tooLargeMark = -1;
         lastCode = ErrorCode.NONE;
         lastFailure = "";
         baseOffset = RecordPosition.NO_OFFSET;

@@ -20,6 +20,7 @@ import io.tidemark.client.internal.agent.ReplyHandler;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -257,7 +258,7 @@ final class Sender {
         return sent;
     }
 
-    /** Sends or fails a batch, or returns false while it is being compressed. A failure affects its records only. */
+    /** Sends or fails a batch, or returns false while it must wait. A failure affects its records only. */
     private boolean sendFirstTime(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
         if (compression != null) {
             final Compressors.Job job = batch.compress(compression);
@@ -270,10 +271,17 @@ final class Sender {
                 return true;
             }
         }
-        if (checkSize(queue, batch, connection)) {
-            stamp(queue, batch);
-            send(queue, batch, connection);
+        // Up to the broker's limit, the leader applies the topic's limit to each record of a batch.
+        if (batch.length() > Math.min(connection.batchBytesMax(), queue.topicBytesMax())) {
+            final BatchSizeLimit limit =
+                    TopicBatchLimit.on(connection, metadata.view().topic(queue.topic()));
+            if (batch.length() > limit.bytes()
+                    && (batch.recordCount() == 1 || batch.length() > connection.batchBytesMax())) {
+                return failTooLarge(queue, batch, limit);
+            }
         }
+        stamp(queue, batch);
+        send(queue, batch, connection);
         return true;
     }
 
@@ -282,19 +290,22 @@ final class Sender {
                 && (identity.isIdempotent() || queue.route().isConfirmed() || !queue.hasBatchInFlight());
     }
 
-    /** Fails a batch that the leader would reject, before it takes sequences or is reported as sent. */
-    private static boolean checkSize(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
-        if (batch.length() <= connection.batchBytesMax()) {
-            return true;
+    /**
+     * Fails a batch that the leader would reject, before it takes sequences or is reported as sent. Returns false until
+     * the metadata has been refreshed, because the topic's limit may have been raised.
+     */
+    private boolean failTooLarge(PartitionQueue queue, ProducerBatch batch, BatchSizeLimit limit) {
+        if (metadata.refreshesSince(batch.tooLargeSince(metadata.mark())) == 0) {
+            metadata.refresh();
+            return false;
         }
         batch.fail(new TidemarkException(
                 ErrorCode.BATCH_TOO_LARGE,
                 "record too large: topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
-                        + batch.recordCount() + ", sizeBytes=" + batch.length() + ", batchBytesMax="
-                        + connection.batchBytesMax()
-                        + "; raise the brokers' batch.bytes.max, or send less in one record",
+                        + batch.recordCount() + ", sizeBytes=" + batch.length() + ", batchBytesMax=" + limit.bytes()
+                        + ", " + limit.advice(),
                 null));
-        return false;
+        return true;
     }
 
     private long lingerNow() {

@@ -4,7 +4,6 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.Partitioner;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
-import io.tidemark.image.TopicConfig;
 import io.tidemark.log.BatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -37,7 +36,7 @@ final class TopicQueues {
     private final long turnPerByte;
     private volatile AtomicReferenceArray<PartitionQueue> queues = new AtomicReferenceArray<>(0);
     private volatile @Nullable Choice choice;
-    private int segmentBytes = Integer.MAX_VALUE;
+    private int topicBytesMax = Integer.MAX_VALUE;
 
     /** The seed selects the first partition for records without a key, so that short-lived producers use them all. */
     TopicQueues(String topic, BatchPool pool, long deliveryTimeoutNs, long seed) {
@@ -157,17 +156,17 @@ final class TopicQueues {
                         .map(PartitionDescription::partition)
                         .toList();
         if (description != null) {
-            limitBatches(description.settings().get(TopicConfig.SEGMENT_BYTES));
+            limitBatches(TopicBatchLimit.fillBytes(description));
         }
         final Choice fresh = new Choice(view, count, withLeader);
         choice = fresh;
         return fresh;
     }
 
-    private synchronized void limitBatches(@Nullable String setting) {
-        segmentBytes = setting == null ? Integer.MAX_VALUE : Integer.parseInt(setting);
+    private synchronized void limitBatches(int bytes) {
+        topicBytesMax = bytes;
         for (int i = 0; i < queues.length(); i++) {
-            queues.get(i).segmentBytes(segmentBytes);
+            queues.get(i).topicBytesMax(topicBytesMax);
         }
     }
 
@@ -190,7 +189,7 @@ final class TopicQueues {
                         i < known.length()
                                 ? known.get(i)
                                 : new PartitionQueue(topic, i, pool, backlog, deliveryTimeoutNs));
-                grown.get(i).segmentBytes(segmentBytes);
+                grown.get(i).topicBytesMax(topicBytesMax);
             }
             queues = grown;
         }

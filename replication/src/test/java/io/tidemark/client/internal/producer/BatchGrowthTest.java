@@ -105,7 +105,7 @@ class BatchGrowthTest {
         limit.report(1, brokerLimit);
         pool = pool(bufferKib, mayGrow);
         PartitionQueue queue = queue();
-        queue.segmentBytes(segmentBytes);
+        queue.topicBytesMax(segmentBytes);
         queue.areLimitsKnown(areKnown);
         int ordinaryKib = Math.min(64, expectedKib);
         IntStream.range(0, 3000).forEach(i -> append(queue));

@@ -1,0 +1,43 @@
+package io.tidemark.wire;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.agrona.DirectBuffer;
+
+/**
+ * A record that caused its batch to be rejected. A list of them is the payload of an in-process produce reply, from
+ * which the Kafka listener builds its own.
+ *
+ * @param index the record's position in the batch, from 0
+ */
+public record RecordError(int index, String message) {
+    /** Encodes each error as its index, the length of its message, and the message in UTF-8. */
+    public static byte[] encode(List<RecordError> errors) {
+        List<byte[]> messages = errors.stream()
+                .map(error -> error.message.getBytes(StandardCharsets.UTF_8))
+                .toList();
+        ByteBuffer bytes = ByteBuffer.allocate(messages.stream()
+                        .mapToInt(message -> 2 * Integer.BYTES + message.length)
+                        .sum())
+                .order(FrameDescriptor.BYTE_ORDER);
+        for (int i = 0; i < errors.size(); i++) {
+            bytes.putInt(errors.get(i).index).putInt(messages.get(i).length).put(messages.get(i));
+        }
+        return bytes.array();
+    }
+
+    /** Decodes the first {@code countMax} errors. */
+    public static List<RecordError> decode(DirectBuffer buffer, int index, int length, int countMax) {
+        List<RecordError> errors = new ArrayList<>();
+        int at = index;
+        while (at < index + length && errors.size() < countMax) {
+            int bytes = buffer.getInt(at + Integer.BYTES, FrameDescriptor.BYTE_ORDER);
+            String message = buffer.getStringWithoutLengthUtf8(at + 2 * Integer.BYTES, bytes);
+            errors.add(new RecordError(buffer.getInt(at, FrameDescriptor.BYTE_ORDER), message));
+            at += 2 * Integer.BYTES + bytes;
+        }
+        return errors;
+    }
+}
