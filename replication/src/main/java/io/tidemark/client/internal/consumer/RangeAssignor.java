@@ -1,6 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
-import io.tidemark.client.internal.agent.ConsumerProtocol;
+import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;

@@ -1,19 +1,17 @@
-package io.tidemark.client.internal.agent;
+package io.tidemark.group;
 
 import io.tidemark.log.TopicPartition;
+import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.agrona.ExpandableArrayBuffer;
 
 /**
  * Kafka's encoding of subscriptions and assignments, so that its tools and clients can share a group. Writes version 0.
@@ -22,10 +20,12 @@ import org.agrona.ExpandableArrayBuffer;
 public final class ConsumerProtocol {
     public static final String TYPE = "consumer";
 
-    private final ExpandableArrayBuffer out = new ExpandableArrayBuffer();
-    private int length = Short.BYTES;
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-    private ConsumerProtocol() {}
+    private ConsumerProtocol() {
+        // The version.
+        putShort(0);
+    }
 
     public static byte[] encodeSubscription(Collection<String> topics, int userData) {
         final ConsumerProtocol writer = new ConsumerProtocol();
@@ -54,6 +54,15 @@ public final class ConsumerProtocol {
 
     /** Returns the valid topic names; none if the bytes are malformed, so that one member cannot stop the group. */
     public static Set<String> decodeSubscription(byte[] bytes) {
+        try {
+            return decodeSubscriptionStrictly(bytes);
+        } catch (IllegalArgumentException malformed) {
+            return Set.of();
+        }
+    }
+
+    /** Returns the valid topic names, or throws {@link IllegalArgumentException} if the bytes are malformed. */
+    public static Set<String> decodeSubscriptionStrictly(byte[] bytes) {
         final Set<String> topics = new TreeSet<>();
         final ByteBuffer in = ByteBuffer.wrap(bytes);
         try {
@@ -62,7 +71,7 @@ public final class ConsumerProtocol {
                 topics.add(getString(in));
             }
         } catch (BufferUnderflowException e) {
-            return Set.of();
+            throw new IllegalArgumentException("truncated subscription: length=" + bytes.length, e);
         }
         topics.removeIf(topic -> !TopicPartition.isValidTopic(topic));
         return topics;
@@ -95,18 +104,23 @@ public final class ConsumerProtocol {
         return new String(text, StandardCharsets.UTF_8);
     }
 
+    private void putShort(int value) {
+        out.write(value >>> Byte.SIZE);
+        out.write(value);
+    }
+
     private void putInt(int value) {
-        out.putInt(length, value, ByteOrder.BIG_ENDIAN);
-        length += Integer.BYTES;
+        putShort(value >>> Short.SIZE);
+        putShort(value);
     }
 
     private void putString(String topic) {
-        out.putShort(length, (short) topic.length(), ByteOrder.BIG_ENDIAN);
-        length += Short.BYTES;
-        length += out.putStringWithoutLengthAscii(length, topic);
+        final byte[] text = topic.getBytes(StandardCharsets.UTF_8);
+        putShort(text.length);
+        out.writeBytes(text);
     }
 
     private byte[] toBytes() {
-        return Arrays.copyOf(out.byteArray(), length);
+        return out.toByteArray();
     }
 }
