@@ -338,6 +338,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.OFFSETS_RETENTION.get(values.byName);
     }
 
+    /** Returns how long the first rebalance of an empty consumer group waits for another member. */
+    public Duration groupInitialRebalanceDelay() {
+        return BrokerSetting.GROUP_INITIAL_REBALANCE_DELAY.get(values.byName);
+    }
+
     /** Returns the limit on the estimated heap use of consumer groups and their offsets. */
     public long groupMemoryBytes() {
         return BrokerSetting.GROUP_MEMORY_BYTES.get(values.byName);
@@ -761,6 +766,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder offsetsRetention(Duration value) {
             return set(BrokerSetting.OFFSETS_RETENTION, value);
+        }
+
+        /**
+         * Sets how long the first rebalance of an empty consumer group waits for another member. Each one restarts the
+         * wait, up to the rebalance timeout. 0 to 1 day; default 0. Key: {@code group.initial.rebalance.delay.ms}.
+         */
+        public Builder groupInitialRebalanceDelay(Duration value) {
+            return set(BrokerSetting.GROUP_INITIAL_REBALANCE_DELAY, value);
         }
 
         /**

@@ -122,6 +122,8 @@ record BrokerSetting<T>(
             of("deleteTopicEnable", "delete.topic.enable", true, BrokerSetting::parseBoolean);
     static final BrokerSetting<Duration> OFFSETS_RETENTION =
             timeLimit("offsetsRetention", "offsets.retention.ms", LogConfig.FOREVER, ofMinutes(1));
+    static final BrokerSetting<Duration> GROUP_INITIAL_REBALANCE_DELAY = duration(
+            "groupInitialRebalanceDelay", "group.initial.rebalance.delay.ms", Duration.ZERO, Duration.ZERO, ofDays(1));
     static final BrokerSetting<Long> GROUP_MEMORY_BYTES = longInteger(
             "groupMemoryBytes", "group.memory.bytes", MemoryDefaults.groupBytes(MEMORY_BYTES.defaultValue()), MIB);
     static final BrokerSetting<Integer> SEGMENT_BYTES =

@@ -17,7 +17,7 @@ final class UnusedKeys {
             add.partitions.to.txn.* alter.log.dirs.* auto.include.jmx.reporter
             background.threads broker.heartbeat.interval.ms broker.id.generation.enable compression.*
             confluent.support.* controlled.shutdown.* controller.* fetch.max.bytes group.consumer.* group.coordinator.*
-            group.initial.rebalance.delay.ms group.max.* group.min.* group.share.* group.streams.*
+            group.max.* group.min.* group.share.* group.streams.*
             initial.broker.registration.timeout.ms inter.broker.protocol.version kafka.csv.* kafka.metrics.*
             log.cleaner.backoff.ms log.cleaner.enable log.cleaner.io.* log.cleaner.threads log.cleanup.interval.mins
             log.delete.delay.ms log.dir.failure.timeout.ms log.index.size.max.bytes log.initial.task.delay.ms

@@ -316,11 +316,11 @@ public interface Admin {
     }
 
     /**
-     * Deletes a group's committed offsets for some partitions.
+     * Deletes a group's committed offsets for some partitions. The group may have members that read other topics.
      *
      * @throws UnknownTopicException if a partition does not exist
-     * @throws TidemarkException with the reason {@code NON_EMPTY_GROUP} if the group has members, or {@code
-     *     GROUP_ID_NOT_FOUND}
+     * @throws TidemarkException with the reason {@code GROUP_ID_NOT_FOUND}, or with {@code NON_EMPTY_GROUP} if a member
+     *     reads one of the topics or is not a consumer; no offset is deleted then
      */
     default void deleteConsumerGroupOffsets(String groupId, Collection<TopicPartition> partitions) {
         throw Unimplemented.method(Admin.class, "deleteConsumerGroupOffsets", this);

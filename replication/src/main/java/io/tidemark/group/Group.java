@@ -1,6 +1,7 @@
 package io.tidemark.group;
 
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
@@ -8,13 +9,17 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +33,8 @@ final class Group {
 
     /** The oldest offer is withdrawn for a new one, and its member asks again. */
     private static final int OFFERED_IDS_MAX = 1024;
+
+    private static final long WATCH_INTERVAL_MS = 1000;
 
     private enum State {
         EMPTY("Empty"),
@@ -50,6 +57,7 @@ final class Group {
     GroupRoom.Charge charge = GroupRoom.Charge.NONE;
 
     private final GroupLog log;
+    private final long initialDelayMs;
     /** The first member is the leader. */
     private Map<String, Member> members = new LinkedHashMap<>();
     /** Ids given to new members that have yet to join with them, and when they expire. */
@@ -62,11 +70,17 @@ final class Group {
     private String protocolType = "";
     private String protocol = "";
     private long rebalanceEndMs = Long.MAX_VALUE;
+    /** The end of the wait for further members in the first rebalance of an empty group. */
+    private long delayEndMs = Long.MAX_VALUE;
+    /** When {@link #watchPartitions} is due, which is never while the leader is the process that assigned. */
+    private long watchAtMs = Long.MAX_VALUE;
+
     private int storedGeneration;
 
-    Group(String id, GroupLog log) {
+    Group(String id, GroupLog log, long initialDelayMs) {
         this.id = id;
         this.log = log;
+        this.initialDelayMs = initialDelayMs;
     }
 
     void restore(GroupRecords.Generation stored) {
@@ -78,6 +92,9 @@ final class Group {
         members = new LinkedHashMap<>();
         stored.members().forEach(member -> members.put(member.id, member));
         state = members.isEmpty() ? State.EMPTY : State.STABLE;
+        // The record does not say whether a static leader has restarted since it assigned.
+        Member leader = members.get(leaderId());
+        watchAtMs = leader == null || leader.join.instanceId().isEmpty() ? Long.MAX_VALUE : Long.MIN_VALUE;
     }
 
     void renewSessions(long nowMs) {
@@ -105,15 +122,26 @@ final class Group {
             reply.accept(
                     error(ErrorCode.MEMBER_ID_REQUIRED, "memberId=" + offered).withMemberId(offered));
         } else if (known == null) {
-            Member added = new Member(join.memberId().isEmpty() ? newId.get() : join.memberId(), join);
-            withdraw(added.id);
-            members.put(added.id, added);
-            awaitRebalance(added, reply, nowMs);
+            add(new Member(join.memberId().isEmpty() ? newId.get() : join.memberId(), join), reply, nowMs);
         } else if (isNew) {
             replace(known, new Member(newId.get(), join), reply, nowMs);
         } else {
             rejoin(known, join, reply, nowMs);
         }
+    }
+
+    private void add(Member member, Consumer<GroupReply> reply, long nowMs) {
+        withdraw(member.id);
+        members.put(member.id, member);
+        if (initialDelayMs > 0 && (state == State.EMPTY || isDelayed())) {
+            prepareRebalance(nowMs);
+            delayEndMs = Math.min(nowMs + initialDelayMs, rebalanceEndMs);
+        }
+        awaitRebalance(member, reply, nowMs);
+    }
+
+    private boolean isDelayed() {
+        return delayEndMs != Long.MAX_VALUE;
     }
 
     /** Returns whether the id was on offer. */
@@ -145,7 +173,7 @@ final class Group {
     /** Gives a restarted static member the place and the assignment of its previous process. */
     private void replace(Member previous, Member next, Consumer<GroupReply> reply, long nowMs) {
         // The reply names the previous leader, so that the member does not compute assignments.
-        GroupReply unchanged = GroupReply.OK.withMemberId(next.id).withGroups(List.of(summary()), List.of());
+        GroupReply.Summary before = summary();
         previous.complete(error(ErrorCode.FENCED_INSTANCE_ID, "instanceId=" + next.join.instanceId()), nowMs);
         List<Member> ordered = new ArrayList<>(members.values());
         ordered.set(ordered.indexOf(previous), next);
@@ -157,10 +185,35 @@ final class Group {
                 && next.protocolNames().equals(previous.protocolNames())
                 && next.subscribedTopics(protocol).equals(previous.subscribedTopics(protocol))
                 && store().code() == ErrorCode.NONE) {
-            reply.accept(unchanged);
+            if (next.id.equals(leaderId())) {
+                watchAtMs = nowMs;
+            }
+            GroupReply joined = joined(next);
+            reply.accept(joined.withGroups(List.of(before), joined.members()));
         } else {
             awaitRebalance(next, reply, nowMs);
         }
+    }
+
+    /**
+     * Starts a rebalance if partitions were added to a subscribed topic, and returns whether it did. That is the
+     * leader's task, but a restarted leader does not know the metadata on which the assignments were based. The watch
+     * ends with the generation, so an assignor that omits partitions causes only one rebalance.
+     */
+    boolean watchPartitions(Membership sender, ToIntFunction<String> partitionCounts, long nowMs) {
+        if (nowMs < watchAtMs || !sender.memberId().equals(leaderId()) || !hasConsumers()) {
+            return false;
+        }
+        watchAtMs = nowMs + WATCH_INTERVAL_MS;
+        boolean hasGrown = Subscriptions.haveNewPartitions(members.values(), protocol, partitionCounts);
+        if (hasGrown) {
+            prepareRebalance(nowMs);
+        }
+        return hasGrown;
+    }
+
+    private boolean hasConsumers() {
+        return !members.isEmpty() && protocolType.equals(ConsumerProtocol.TYPE);
     }
 
     private void awaitRebalance(Member member, Consumer<GroupReply> reply, long nowMs) {
@@ -179,7 +232,7 @@ final class Group {
     }
 
     private void completeJoinsIfReady(long nowMs) {
-        if (!members.values().stream().allMatch(Member::isWaiting)) {
+        if (!members.values().stream().allMatch(member -> member.isWaiting() && !isDelayed())) {
             return;
         }
         generation++;
@@ -193,6 +246,8 @@ final class Group {
 
     private void enter(State next, long nowMs) {
         state = next;
+        delayEndMs = Long.MAX_VALUE;
+        watchAtMs = Long.MAX_VALUE;
         int timeoutMs = 0;
         for (Member member : members.values()) {
             int requestedMs = member.join.rebalanceTimeoutMs();
@@ -260,6 +315,28 @@ final class Group {
                 : error(ErrorCode.NON_EMPTY_GROUP, "members=" + members.size() + "; stop its consumers first");
     }
 
+    /** A rejection has one of the offsets for each topic that the members read, if they are consumers. */
+    GroupReply checkUnread(List<GroupOffset> wanted) {
+        if (!hasConsumers()) {
+            return checkEmpty();
+        }
+        Predicate<String> isRead = Subscriptions.readBy(members.values());
+        Set<UUID> seen = new HashSet<>();
+        List<GroupOffset> read = wanted.stream()
+                .filter(offset -> isRead.test(offset.topic()) && seen.add(offset.topicId()))
+                .toList();
+        if (read.isEmpty()) {
+            return GroupReply.OK;
+        }
+        return GroupReply.of(
+                        ErrorCode.NON_EMPTY_GROUP,
+                        "the group has members that read the topic: group=" + id + ", topic="
+                                + GroupLimits.shorten(read.get(0).topic())
+                                + "; unsubscribe or stop them first, and wait for the session timeout of any that"
+                                + " crashed")
+                .withOffsets(read);
+    }
+
     GroupReply leave(GroupRequest.Leave leave, long nowMs) {
         if (withdraw(leave.memberId())) {
             return GroupReply.OK;
@@ -282,6 +359,10 @@ final class Group {
                 .toList()
                 .forEach(this::withdraw);
         removeIf(member -> nowMs >= member.deadlineMs() || (nowMs >= rebalanceEndMs && !member.isWaiting()), nowMs);
+        if (nowMs >= delayEndMs) {
+            delayEndMs = Long.MAX_VALUE;
+            completeJoinsIfReady(nowMs);
+        }
     }
 
     private void removeIf(Predicate<Member> condition, long nowMs) {
@@ -300,7 +381,7 @@ final class Group {
     }
 
     long deadlineMs() {
-        long deadlineMs = rebalanceEndMs;
+        long deadlineMs = Math.min(rebalanceEndMs, delayEndMs);
         for (Member member : members.values()) {
             deadlineMs = Math.min(deadlineMs, member.deadlineMs());
         }
@@ -414,7 +495,7 @@ final class Group {
 
     /** Returns whether clients can see the group. */
     boolean exists() {
-        return generation > 0 || !offsets.isEmpty();
+        return generation > 0 || hasMembers() || !offsets.isEmpty();
     }
 
     /** Returns the estimated size of the members and the offered ids. */

@@ -16,6 +16,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,7 @@ public final class GroupCoordinator {
     private final GroupSettings settings;
     private final GroupLog log;
     private final GroupEvents events;
+    private final ToIntFunction<String> partitionCounts;
     private final GroupRoom room;
     private long memberIds;
     private long scanAtMs = Long.MAX_VALUE;
@@ -57,11 +59,18 @@ public final class GroupCoordinator {
 
     private long rejectionsAtCleanup;
 
-    public GroupCoordinator(int leaderEpoch, GroupSettings settings, GroupLog log, GroupEvents events) {
+    /** The function returns the number of a topic's partitions, or 0 if the topic is unknown. */
+    public GroupCoordinator(
+            int leaderEpoch,
+            GroupSettings settings,
+            GroupLog log,
+            GroupEvents events,
+            ToIntFunction<String> partitionCounts) {
         this.leaderEpoch = leaderEpoch;
         this.settings = settings;
         this.log = log;
         this.events = events;
+        this.partitionCounts = partitionCounts;
         room = new GroupRoom(settings.memory(), events);
         rejectionsAtCleanup = settings.memory().rejections();
     }
@@ -98,7 +107,7 @@ public final class GroupCoordinator {
 
     /** Returns an empty coordinator for the same epoch, which does not repeat the member ids of this one. */
     public GroupCoordinator successor() {
-        GroupCoordinator next = new GroupCoordinator(leaderEpoch, settings, log, events);
+        GroupCoordinator next = new GroupCoordinator(leaderEpoch, settings, log, events, partitionCounts);
         next.memberIds = memberIds;
         return next;
     }
@@ -132,7 +141,7 @@ public final class GroupCoordinator {
 
     private GroupReply execute(Group group, GroupRequest request, long nowMs) {
         if (request instanceof GroupRequest.Heartbeat heartbeat) {
-            return group.heartbeat(heartbeat.member(), nowMs);
+            return heartbeat(group, heartbeat.member(), nowMs);
         } else if (request instanceof GroupRequest.Commit commit) {
             return commit(group, commit, nowMs);
         } else if (request instanceof GroupRequest.Leave leave) {
@@ -144,10 +153,19 @@ public final class GroupCoordinator {
         } else if (request instanceof GroupRequest.Delete) {
             return delete(group);
         } else if (request instanceof GroupRequest.DeleteOffsets delete) {
-            GroupReply empty = group.checkEmpty();
-            return empty.code() == ErrorCode.NONE ? deleteOffsets(group, delete.offsets()) : empty;
+            GroupReply unread = group.checkUnread(delete.offsets());
+            return unread.code() == ErrorCode.NONE ? deleteOffsets(group, delete.offsets()) : unread;
         }
         return group.describe();
+    }
+
+    private GroupReply heartbeat(Group group, GroupRequest.Membership sender, long nowMs) {
+        GroupReply reply = group.heartbeat(sender, nowMs);
+        if (reply.code() == ErrorCode.NONE && group.watchPartitions(sender, partitionCounts, nowMs)) {
+            onChanged(group);
+            return group.heartbeat(sender, nowMs);
+        }
+        return reply;
     }
 
     private GroupReply commit(Group group, GroupRequest.Commit commit, long nowMs) {
@@ -330,7 +348,7 @@ public final class GroupCoordinator {
     }
 
     private Group group(String id) {
-        return groups.computeIfAbsent(id, missing -> new Group(id, log));
+        return groups.computeIfAbsent(id, missing -> new Group(id, log, settings.initialDelayMs()));
     }
 
     private void onChanged(Group group) {

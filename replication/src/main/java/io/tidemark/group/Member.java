@@ -103,7 +103,7 @@ final class Member {
     ByteBuffer subscribedTopics(String protocol) {
         ByteBuffer bytes = ByteBuffer.wrap(subscription(protocol));
         int end = Short.BYTES + Integer.BYTES;
-        if (!join.protocolType().equals("consumer") || bytes.limit() < end) {
+        if (!join.protocolType().equals(ConsumerProtocol.TYPE) || bytes.limit() < end) {
             return bytes;
         }
         for (int left = bytes.getInt(Short.BYTES); left > 0; left--) {

@@ -3,6 +3,7 @@ package io.tidemark.service;
 import io.tidemark.group.GroupCoordinator;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.image.TopicState;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
@@ -63,11 +64,15 @@ final class GroupPartition {
         this.replica = replica;
         this.log = log;
         this.warnings = warnings;
-        coordinator = new GroupCoordinator(replica.leaderEpoch(), settings, log, warnings);
+        coordinator = new GroupCoordinator(replica.leaderEpoch(), settings, log, warnings, this::partitionCount);
         long share = settings.memory().limitBytes() / MEMORY_PER_HELD_BYTE;
         heldBytesMax = Math.max(HELD_BYTES_MIN, Math.min(HELD_BYTES_MAX, share));
         loading = error(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the coordinator is loading its groups");
         loadAtNs = clock.getAsLong();
+    }
+
+    private int partitionCount(String topic) {
+        return context.image().get().topic(topic).map(TopicState::partitions).orElse(0);
     }
 
     int number() {

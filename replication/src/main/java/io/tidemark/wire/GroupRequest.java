@@ -30,6 +30,7 @@ public sealed interface GroupRequest {
     /**
      * Joins the next generation. A new dynamic member first gets MEMBER_ID_REQUIRED with its id. The reply can take the
      * longest rebalance timeout in the group. It has the member id, the group, and for the leader all members.
+     * A restarted static leader that must keep the assignments gets the members too, but its previous id as the leader.
      */
     record Join(
             String group,
@@ -71,6 +72,9 @@ public sealed interface GroupRequest {
     /** Deletes a group without members, and its offsets. */
     record Delete(String group) implements GroupRequest {}
 
-    /** Deletes offsets, named by topic id and partition, of a group without members. */
+    /**
+     * Deletes offsets, named by topic id and partition, unless the members may read one of the topics. If they are
+     * consumers, the NON_EMPTY_GROUP reply then has one of the offsets for each topic that they read.
+     */
     record DeleteOffsets(String group, List<GroupOffset> offsets) implements GroupRequest {}
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
@@ -49,6 +50,7 @@ class GroupCoordinatorTest {
             removed.add(group);
         }
     };
+    private final Map<String, Integer> partitionCounts = new HashMap<>();
     private GroupSettings settings = new GroupSettings(Long.MAX_VALUE, 8 << 20);
     private boolean appendsFail;
     private boolean topicExists = true;
@@ -124,6 +126,108 @@ class GroupCoordinatorTest {
                 ok(staticJoin(new byte[] {0, 0, 0, 0, 0, 1, 0, 1, 'u'})).group().generation());
         ok(new GroupRequest.Leave("g", "", "host"));
         assertEquals("Empty", ok(new GroupRequest.Describe("g")).group().state());
+    }
+
+    @Test
+    void shouldRebalanceOnceForPartitionsThatARestartedStaticLeaderCannotNotice() {
+        partitionCounts.put("t", 1);
+        Membership leader = assignFirstPartition(ok(join("", "host", "range")));
+        partitionCounts.put("t", 2);
+        // The process that assigned notices the partition itself.
+        ok(heartbeat(leader));
+
+        GroupReply restarted = ok(join("", "host", "range"));
+        assertEquals(leader.memberId(), restarted.group().leaderId());
+        assertEquals(restarted.memberId(), restarted.members().get(0).memberId());
+        expect(ErrorCode.FENCED_INSTANCE_ID, heartbeat(leader));
+        expect(ErrorCode.REBALANCE_IN_PROGRESS, heartbeat(membership(restarted, "host")));
+
+        leader = assignFirstPartition(ok(join(restarted.memberId(), "host", "range")));
+        advance(SESSION_MS - 1);
+        ok(heartbeat(leader));
+    }
+
+    @Test
+    void shouldWatchForANewTopicOfAStaticLeaderAfterAFailover() {
+        Membership leader = membership(ok(join("", "host", "range")), "host");
+        ok(new GroupRequest.Sync("g", leader, List.of()));
+        coordinator = load();
+        ok(heartbeat(leader));
+        partitionCounts.put("t", 1);
+        advance(1000);
+        expect(ErrorCode.REBALANCE_IN_PROGRESS, heartbeat(leader));
+    }
+
+    private Membership assignFirstPartition(GroupReply joined) {
+        Membership member = membership(joined, "host");
+        byte[] assignment = ConsumerProtocol.encodeAssignment(List.of(new TopicPartition("t", 0)));
+        ok(new GroupRequest.Sync("g", member, List.of(new GroupRequest.Entry(member.memberId(), assignment))));
+        return member;
+    }
+
+    @Test
+    void shouldDelayOnlyTheFirstRebalanceOfAnEmptyGroup() {
+        settings = new GroupSettings(Long.MAX_VALUE, 3000, 1 << 20);
+        coordinator = load();
+        var a = send(join("", "a", "range"));
+        advance(2000);
+        var b = send(join(newId(), "", "range"));
+        advance(2900);
+        assertFalse(a.isDone());
+        assertEquals(
+                "PreparingRebalance", ok(new GroupRequest.Describe("g")).group().state());
+        advance(100);
+        assertEquals(2, done(a).members().size());
+        assertEquals(1, done(b).group().generation());
+
+        ok(new GroupRequest.Leave("g", "", "a"));
+        assertEquals(2, ok(join(done(b).memberId(), "", "range")).group().generation());
+
+        ok(new GroupRequest.Leave("g", done(b).memberId(), ""));
+        var c = send(join("", "c", "range"));
+        assertFalse(c.isDone());
+        ok(new GroupRequest.Leave("g", "", "c"));
+        assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, done(c).code());
+        assertEquals("Empty", ok(new GroupRequest.Describe("g")).group().state());
+    }
+
+    @Test
+    void shouldEndTheInitialDelayAtTheRebalanceTimeout() {
+        settings = new GroupSettings(Long.MAX_VALUE, 3000, 1 << 20);
+        coordinator = load();
+        var first = send(join("", "first", "range"));
+        for (int i = 0; i < REBALANCE_MS / 1000; i++) {
+            assertFalse(send(join("", "member" + i, "range")).isDone());
+            advance(1000);
+        }
+        // Nor has a session expired, although the wait was longer.
+        assertEquals(1 + REBALANCE_MS / 1000, done(first).members().size());
+    }
+
+    @Test
+    void shouldDeleteOffsetsOfTopicsThatNoMemberReads() {
+        Membership member = assignFirstPartition(ok(join("", "host", "range")));
+        GroupOffset read = commit(member, 1).offsets().get(0);
+        GroupOffset unread = new GroupOffset("u", new UUID(3, 4), 0, 7, -1, "");
+        ok(new GroupRequest.Commit("g", member, List.of(read, unread)));
+        var both = new GroupRequest.DeleteOffsets("g", List.of(read, unread));
+        assertEquals(List.of(read), expect(ErrorCode.NON_EMPTY_GROUP, both).offsets());
+        assertEquals(List.of(1L, 7L), committed());
+        ok(new GroupRequest.DeleteOffsets("g", List.of(unread)));
+        coordinator = load();
+        assertEquals(List.of(1L), committed());
+        ok(heartbeat(member));
+
+        ok(staticJoin(ConsumerProtocol.encodeSubscription(List.of("u"), 0)));
+        assertEquals(List.of(unread), expect(ErrorCode.NON_EMPTY_GROUP, both).offsets());
+        // A malformed subscription may name any topic.
+        ok(staticJoin(new byte[] {0}));
+        assertEquals(both.offsets(), expect(ErrorCode.NON_EMPTY_GROUP, both).offsets());
+
+        ok(new GroupRequest.Leave("g", "", "host"));
+        var protocols = List.of(new GroupRequest.Entry("sessioned", new byte[6]));
+        ok(new GroupRequest.Join("g", "", "worker", "", SESSION_MS, REBALANCE_MS, "connect", protocols));
+        assertEquals(List.of(), expect(ErrorCode.NON_EMPTY_GROUP, both).offsets());
     }
 
     @Test
@@ -390,7 +494,8 @@ class GroupCoordinatorTest {
                     log.addAll(entries);
                     return new GroupLog.Result(entries.size(), GroupReply.OK);
                 },
-                events);
+                events,
+                topic -> partitionCounts.getOrDefault(topic, 0));
         log.forEach(entry -> assertTrue(next.replay(entry)));
         next.start(nowMs);
         return next;

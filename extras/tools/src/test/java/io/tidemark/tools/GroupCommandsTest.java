@@ -116,11 +116,17 @@ final class GroupCommandsTest {
     }
 
     @Test
-    void shouldDescribeButNotChangeAnActiveGroup() {
+    void shouldChangeOnlyUnreadTopicsOfAnActiveGroup() {
+        client.admin().createTopic("old", 1, 1);
+        succeed("group reset-offsets g --topic old --to end");
         try (Consumer member = client.consumer(
                 ConsumerConfig.builder().groupId("g").groupInstanceId("one").build())) {
             member.subscribe("jobs");
             assertFalse(member.poll(Duration.ofSeconds(60)).isEmpty());
+
+            assertFails("group delete g --topic jobs", 1, "members that read the topic: group=g, topic=jobs");
+            succeed("group delete g --topic old");
+            assertEquals(Map.of(), client.admin().listConsumerGroupOffsets("g"));
 
             List<String> lines = succeed("group describe g");
             assertTrue(lines.get(1).endsWith("instance=one partitions=2"), lines::toString);

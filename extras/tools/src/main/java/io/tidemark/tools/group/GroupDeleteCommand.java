@@ -15,7 +15,10 @@ final class GroupDeleteCommand extends ClientCommand implements Runnable {
     @Parameters(paramLabel = "GROUP", description = "The group id.")
     private String group = "";
 
-    @Option(names = "--topic", paramLabel = "NAME", description = "Delete only the offsets of this topic.")
+    @Option(
+            names = "--topic",
+            paramLabel = "NAME",
+            description = "Delete only the offsets of this topic. The group may have members that read other topics.")
     private @Nullable String topic;
 
     @Override

@@ -213,7 +213,8 @@ final class GroupAdmin {
             return new AuthorizationException(reply.message());
         }
         // The coordinator treats an admin's commit to an active group as that of an unknown member.
-        if (reply.code() == ErrorCode.UNKNOWN_MEMBER_ID || reply.code() == ErrorCode.NON_EMPTY_GROUP) {
+        if (reply.code() == ErrorCode.UNKNOWN_MEMBER_ID
+                || (reply.code() == ErrorCode.NON_EMPTY_GROUP && reply.offsets().isEmpty())) {
             return new TidemarkException(
                     ErrorCode.NON_EMPTY_GROUP,
                     "the group has members: group=" + request.group()
