@@ -2,12 +2,10 @@ package io.tidemark.conductor;
 
 import io.tidemark.controller.AddPartitions;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.AlterTopic;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.DeleteTopic;
 import io.tidemark.controller.DrainBroker;
-import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.controller.PartitionChanges;
 import io.tidemark.controller.PartitionResult;
 import io.tidemark.controller.Placement;
@@ -15,6 +13,7 @@ import io.tidemark.controller.TopicDefaults;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.Durability;
+import io.tidemark.text.Spelling;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
@@ -46,7 +45,7 @@ public final class AdminCommands {
             case CREATE_TOPIC -> createTopic(resolve(command, defaults), defaults);
             case ADD_PARTITIONS -> addPartitions(command);
             case DELETE_TOPIC -> deleteTopic(command);
-            case ALTER_TOPIC -> new AlterTopic(command.topic(), defaults.resolve(command.settings()));
+            case ALTER_TOPIC -> defaults.alteration(command.topic(), command.settings());
             case REASSIGN -> partitions(command, PartitionChanges.Kind.REASSIGN);
             case CANCEL_REASSIGNMENT -> partitions(command, PartitionChanges.Kind.CANCEL_REASSIGNMENT);
             case ELECT_PREFERRED -> partitions(command, PartitionChanges.Kind.ELECT_PREFERRED);
@@ -87,7 +86,7 @@ public final class AdminCommands {
                 durability(command),
                 placement(command),
                 assignment(command, 0),
-                defaults.config().with(command.settings()));
+                defaults.configOfNewTopic(command.settings()));
     }
 
     private static ControllerRequest addPartitions(AdminCommand command) {
@@ -181,7 +180,7 @@ public final class AdminCommands {
     static void checkKeys(AdminCommand command, String... known) {
         for (String key : new TreeSet<>(command.settings().keySet())) {
             if (!List.of(known).contains(key)) {
-                String hint = KafkaTopicSettings.suggestion(key, List.of(known));
+                String hint = Spelling.suggestion(key, List.of(known));
                 throw new IllegalArgumentException("unknown setting: topic=" + command.topic() + ", setting=" + key
                         + (hint.isEmpty() ? "; known are " + new TreeSet<>(List.of(known)) : hint));
             }

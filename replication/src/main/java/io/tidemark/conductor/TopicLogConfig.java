@@ -39,6 +39,7 @@ public final class TopicLogConfig {
         topic.number(TopicConfig.MIN_COMPACTION_LAG_MS).ifPresent(ms -> log.compactionLagMin(duration(ms)));
         topic.number(TopicConfig.MAX_COMPACTION_LAG_MS).ifPresent(ms -> log.compactionLagMax(duration(ms)));
         topic.number(TopicConfig.SEGMENT_MS).ifPresent(ms -> log.segmentAge(duration(ms)));
+        topic.flushMs().ifPresent(ms -> log.flushInterval(duration(ms == 0 ? 1 : ms)));
         int segmentBytes = (int) topic.number(TopicConfig.SEGMENT_BYTES).orElse(defaults.segmentBytes());
         // The lower batch limit only makes the configuration valid: an open log keeps the limit it was opened with.
         return log.segmentBytes(segmentBytes)

@@ -58,7 +58,8 @@ public final class ControllerCore {
         this.out = out;
         this.balance = new PreferredLeaderBalance(settings);
         this.unclean = new UncleanElections(settings.electionWaitNs());
-        this.topics = new TopicRequestHandler(controllerEpoch, random, out, isDeletionAllowed, this::partition);
+        this.topics = new TopicRequestHandler(
+                controllerEpoch, random, out, isDeletionAllowed, settings.brokerWide(), this::partition);
         this.growth = new ReplicaGrowth(topics, drained);
         this.partitionRequests = new PartitionRequestHandler(out, growth);
     }

@@ -22,7 +22,11 @@ public final class GroupsTopicPolicy {
             AlterTopic.MIN_ISR,
             TopicConfig.SEGMENT_BYTES,
             TopicConfig.SEGMENT_MS,
-            TopicConfig.UNCLEAN_ELECTION);
+            TopicConfig.UNCLEAN_ELECTION,
+            TopicConfig.MIN_INSYNC_REPLICAS,
+            TopicConfig.FLUSH_MESSAGES,
+            TopicConfig.LEADER_THROTTLED_REPLICAS,
+            TopicConfig.FOLLOWER_THROTTLED_REPLICAS);
 
     private GroupsTopicPolicy() {}
 

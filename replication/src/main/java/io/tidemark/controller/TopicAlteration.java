@@ -3,38 +3,52 @@ package io.tidemark.controller;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.partition.Durability;
+import io.tidemark.text.Spelling;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Validates and applies an {@link AlterTopic} request. */
 public final class TopicAlteration {
-    private static final List<String> KNOWN = Stream.concat(
+    /** The names of all settings that a topic can have. */
+    public static final List<String> KNOWN = Stream.concat(
                     Stream.of(AlterTopic.DURABILITY, AlterTopic.MIN_ISR), TopicConfig.NAMES.stream())
             .toList();
 
     private TopicAlteration() {}
 
     /**
-     * Returns the altered topic, or {@code before} if nothing changes.
+     * Returns the altered topic, or {@code before} if nothing changes. Resetting an unknown setting changes nothing.
      *
      * @throws IllegalArgumentException with a message for the user, if a change is invalid
      */
-    public static TopicState altered(TopicState before, Map<String, String> changes) {
-        for (String name : new TreeSet<>(changes.keySet())) {
+    public static TopicState altered(TopicState before, AlterTopic request) {
+        Map<String, String> changes = new TreeMap<>(request.changes());
+        changes.entrySet().removeIf(change -> change.getValue().isEmpty() && !KNOWN.contains(change.getKey()));
+        for (String name : changes.keySet()) {
             if (!KNOWN.contains(name)) {
-                String hint = KafkaTopicSettings.suggestion(name, KNOWN);
+                String hint = Spelling.suggestion(name, KNOWN);
                 throw new IllegalArgumentException("unknown setting: topic=" + before.name() + ", setting=" + name
                         + (hint.isEmpty() ? "; expected one of " + KNOWN : hint));
             }
         }
-        int minIsr = minIsr(before, changes.get(AlterTopic.MIN_ISR));
+        // Kafka allows more than there are replicas, and then requires all of them.
+        int minIsrMax =
+                changes.containsKey(TopicConfig.MIN_INSYNC_REPLICAS) ? Integer.MAX_VALUE : before.replicationFactor();
+        int minIsr = minIsr(before, changes.get(AlterTopic.MIN_ISR), minIsrMax);
         Durability durability = durability(before, changes.get(AlterTopic.DURABILITY));
+        // Kafka's names must not describe a value that was replaced under Tidemark's.
+        if (minIsr != before.minIsr()) {
+            changes.putIfAbsent(TopicConfig.MIN_INSYNC_REPLICAS, "");
+        }
+        if (durability != before.durability()) {
+            changes.putIfAbsent(TopicConfig.FLUSH_MESSAGES, "");
+        }
         TopicConfig config;
         try {
-            config = before.config().with(changes);
+            config = before.config().with(changes).inheriting(request.inherited());
         } catch (IllegalArgumentException rejected) {
             throw new IllegalArgumentException(rejected.getMessage() + ", topic=" + before.name(), rejected);
         }
@@ -56,11 +70,10 @@ public final class TopicAlteration {
                         + ", durability=" + text + "; expected one of " + Durability.NAMES));
     }
 
-    private static int minIsr(TopicState before, @Nullable String text) {
+    private static int minIsr(TopicState before, @Nullable String text, int last) {
         if (text == null) {
             return before.minIsr();
         }
-        int last = before.replicationFactor();
         try {
             int number = Integer.parseInt(text);
             if (number >= 1 && number <= last) {

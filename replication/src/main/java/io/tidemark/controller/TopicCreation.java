@@ -6,7 +6,9 @@ import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -148,10 +150,22 @@ public final class TopicCreation {
                 .configured(request.config());
     }
 
-    /** Rejects settings that a running broker would ignore. */
-    static Optional<String> versionRejection(String topic, TopicConfig config, List<BrokerRegistration> running) {
+    /**
+     * Rejects valid settings that a running broker would not enforce.
+     *
+     * @param brokerWide see {@link TopicDefaults#brokerWide}; an older broker applies these values anyway
+     */
+    public static Optional<String> versionRejection(
+            String topic,
+            Map<String, String> settings,
+            Map<String, String> brokerWide,
+            List<BrokerRegistration> running) {
+        Map<String, String> differing = new TreeMap<>(new TopicConfig(settings).toMap());
+        brokerWide.forEach(differing::remove);
+        TopicConfig config = new TopicConfig(differing);
+        int version = config.sinceVersion();
         List<Integer> outdated = ids(running.stream()
-                .filter(broker -> broker.schemaVersion() < config.sinceVersion())
+                .filter(broker -> broker.schemaVersion() < version)
                 .toList());
         return outdated.isEmpty()
                 ? Optional.empty()

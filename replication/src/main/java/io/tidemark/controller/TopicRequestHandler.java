@@ -2,7 +2,6 @@ package io.tidemark.controller;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
@@ -33,6 +32,7 @@ final class TopicRequestHandler {
     private final RandomGenerator random;
     private final ControllerDecisions out;
     private final boolean isDeletionAllowed;
+    private final Map<String, String> brokerWide;
     private final Function<PartitionId, Optional<VersionedState>> states;
     private final Map<String, TopicState> topics = new TreeMap<>();
     private final Map<Long, TopicChange> inFlight = new HashMap<>();
@@ -49,12 +49,14 @@ final class TopicRequestHandler {
             RandomGenerator random,
             ControllerDecisions out,
             boolean isDeletionAllowed,
+            Map<String, String> brokerWide,
             Function<PartitionId, Optional<VersionedState>> states) {
         this.states = states;
         this.controllerEpoch = controllerEpoch;
         this.random = random;
         this.out = out;
         this.isDeletionAllowed = isDeletionAllowed;
+        this.brokerWide = brokerWide;
     }
 
     /** Records a stored topic, unless it was deleted or a newer revision is known. */
@@ -91,7 +93,8 @@ final class TopicRequestHandler {
         }
         List<BrokerRegistration> running = running(brokers);
         Optional<AdminResult> rejection = TopicCreation.mistake(request)
-                .or(() -> TopicCreation.versionRejection(request.name(), request.config(), running))
+                .or(() -> TopicCreation.versionRejection(
+                        request.name(), request.config().toMap(), brokerWide, running))
                 .<AdminResult>map(AdminResult.Rejected::new)
                 .or(() -> TopicCreation.missingBrokers(request, running).map(TopicRequestHandler::lacksBrokers));
         if (rejection.isPresent()) {
@@ -112,7 +115,8 @@ final class TopicRequestHandler {
 
     void createGroupsTopic(long requestId, CreateGroupsTopic request, Map<Integer, BrokerRegistration> brokers) {
         List<BrokerRegistration> running = running(brokers);
-        Optional<String> outdated = TopicCreation.versionRejection(GroupsTopic.NAME, GroupsTopicPolicy.CONFIG, running);
+        Optional<String> outdated =
+                TopicCreation.versionRejection(GroupsTopic.NAME, GroupsTopicPolicy.CONFIG.toMap(), brokerWide, running);
         if (topics.values().stream().anyMatch(TopicState::isInternal)
                 || inFlight.values().stream().anyMatch(change -> change.topic().isInternal())) {
             out.reply(requestId, new AdminResult.Exists("the groups topic exists or is being created"));
@@ -301,13 +305,13 @@ final class TopicRequestHandler {
                 request.changes().containsKey(AlterTopic.MIN_ISR) ? before.withCurrentFactor(states) : before;
         TopicState topic;
         try {
-            topic = TopicAlteration.altered(basis, request.changes());
+            topic = TopicAlteration.altered(basis, request);
         } catch (IllegalArgumentException rejected) {
             out.reply(requestId, new AdminResult.Rejected(String.valueOf(rejected.getMessage())));
             return;
         }
-        Optional<String> rejection = TopicCreation.versionRejection(
-                topic.name(), TopicConfig.DEFAULT.with(request.changes()), running(brokers));
+        Optional<String> rejection =
+                TopicCreation.versionRejection(topic.name(), request.changes(), brokerWide, running(brokers));
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
         } else if (topic.equals(before)) {

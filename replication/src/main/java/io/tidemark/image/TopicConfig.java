@@ -1,22 +1,24 @@
 package io.tidemark.image;
 
-import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A topic's overrides of the broker defaults.
+ * A topic's overrides of the broker defaults. Immutable.
  *
- * @param overrides validated values in canonical form, sorted by setting name
+ * <p>Tools that manage topics compare what they set with what is described, so each value is kept {@link #asSet as it
+ * was set}. Everything else reads the {@link #toMap values in effect}.
  */
-public record TopicConfig(Map<String, String> overrides) {
+public final class TopicConfig {
     public static final long NO_LIMIT = -1;
     public static final String RETENTION_MS = "retention.ms";
     public static final String RETENTION_BYTES = "retention.bytes";
@@ -27,14 +29,26 @@ public record TopicConfig(Map<String, String> overrides) {
     public static final String MIN_COMPACTION_LAG_MS = "min.compaction.lag.ms";
     public static final String MAX_COMPACTION_LAG_MS = "max.compaction.lag.ms";
     public static final String SEGMENT_BYTES = "segment.bytes";
+    public static final String INTERNAL_SEGMENT_BYTES = "internal.segment.bytes";
     public static final String SEGMENT_MS = "segment.ms";
+    /** Records the value from which {@link TopicState#minIsr} was set. */
+    public static final String MIN_INSYNC_REPLICAS = "min.insync.replicas";
+    /** Records the value from which {@link TopicState#durability} was set. */
+    public static final String FLUSH_MESSAGES = "flush.messages";
+
+    public static final String FLUSH_MS = "flush.ms";
     public static final String MAX_MESSAGE_BYTES = "max.message.bytes";
     public static final String TIMESTAMP_TYPE = "message.timestamp.type";
     public static final String TIMESTAMP_BEFORE_MAX_MS = "message.timestamp.before.max.ms";
     public static final String TIMESTAMP_AFTER_MAX_MS = "message.timestamp.after.max.ms";
     public static final String TIMESTAMP_DIFFERENCE_MAX_MS = "message.timestamp.difference.max.ms";
+    public static final String LEADER_THROTTLED_REPLICAS = "leader.replication.throttled.replicas";
+    public static final String FOLLOWER_THROTTLED_REPLICAS = "follower.replication.throttled.replicas";
     public static final String CREATE_TIME = "CreateTime";
     public static final String LOG_APPEND_TIME = "LogAppendTime";
+    public static final String COMPACT = "compact";
+    public static final String DELETE = "delete";
+    public static final String NONE = "none";
     /** The settings that brokers of version 1 know. A broker can have a default for each of them. */
     public static final List<String> VERSION_1_NAMES = List.of(
             RETENTION_BYTES,
@@ -48,30 +62,43 @@ public record TopicConfig(Map<String, String> overrides) {
             SEGMENT_BYTES,
             SEGMENT_MS);
 
-    public static final List<String> NAMES = Stream.concat(
-                    VERSION_1_NAMES.stream(),
-                    Stream.of(
-                            MAX_MESSAGE_BYTES,
-                            TIMESTAMP_TYPE,
-                            TIMESTAMP_BEFORE_MAX_MS,
-                            TIMESTAMP_AFTER_MAX_MS,
-                            TIMESTAMP_DIFFERENCE_MAX_MS))
-            .toList();
+    public static final List<String> NAMES =
+            TopicKey.ALL.stream().map(TopicKey::name).toList();
     public static final TopicConfig DEFAULT = new TopicConfig(Map.of());
 
     private static final List<String> VERSION_0_NAMES = List.of(RETENTION_BYTES, RETENTION_MS, UNCLEAN_ELECTION);
-    private static final String COMPACT = "compact";
-    private static final String DELETE = "delete";
-    private static final String NONE = "none";
+    /** The settings that only brokers of version 2 enforce. */
+    private static final List<String> VERSION_2_NAMES = List.of(
+            FLUSH_MS,
+            MAX_MESSAGE_BYTES,
+            TIMESTAMP_TYPE,
+            TIMESTAMP_BEFORE_MAX_MS,
+            TIMESTAMP_AFTER_MAX_MS,
+            TIMESTAMP_DIFFERENCE_MAX_MS);
     /** 100 years. */
     private static final long DURATION_MS_MAX = 3_155_760_000_000L;
 
     private static final int SEGMENT_BYTES_MIN = 1024;
     private static final int SEGMENT_BYTES_MAX = Integer.MAX_VALUE - 0xffff;
 
-    public TopicConfig {
+    private final Map<String, String> asSet;
+    private final Set<String> inherited;
+    private final Map<String, String> overrides;
+
+    /**
+     * Validates settings by name. Empty values and unknown names are ignored.
+     *
+     * @throws IllegalArgumentException if a value is malformed or out of range
+     */
+    public TopicConfig(Map<String, String> settings) {
+        this(settings, Set.of());
+    }
+
+    private TopicConfig(Map<String, String> settings, Set<String> inheritedNames) {
         Map<String, String> valid = new TreeMap<>();
-        overrides.forEach((name, text) -> valid.put(name, text.isEmpty() ? "" : canonical(name, text)));
+        settings.forEach((name, text) -> TopicKey.named(name)
+                .filter(key -> !text.isEmpty())
+                .ifPresent(key -> valid.put(key.name(), key.parse(text))));
         valid.values().removeIf(String::isEmpty);
         long lagMin = Long.parseLong(valid.getOrDefault(MIN_COMPACTION_LAG_MS, "0"));
         long lagMax = Long.parseLong(valid.getOrDefault(MAX_COMPACTION_LAG_MS, "-1"));
@@ -79,7 +106,37 @@ public record TopicConfig(Map<String, String> overrides) {
             throw new IllegalArgumentException("the minimum lag exceeds the maximum: " + MIN_COMPACTION_LAG_MS + "="
                     + lagMin + ", " + MAX_COMPACTION_LAG_MS + "=" + lagMax);
         }
-        overrides = Collections.unmodifiableMap(valid);
+        Map<String, String> effective = new TreeMap<>(valid);
+        if (valid.containsKey(INTERNAL_SEGMENT_BYTES)) {
+            effective.put(SEGMENT_BYTES, valid.get(INTERNAL_SEGMENT_BYTES));
+        }
+        effective.replaceAll(TopicConfig::inEffect);
+        effective.remove(UNCLEAN_ELECTION, "false");
+        asSet = Collections.unmodifiableMap(valid);
+        overrides = effective.equals(valid) ? asSet : Collections.unmodifiableMap(effective);
+        inherited =
+                Set.copyOf(inheritedNames.stream().filter(valid::containsKey).toList());
+    }
+
+    /** Maps Kafka's range of a value to that which brokers of every version accept. */
+    private static String inEffect(String name, String text) {
+        return switch (name) {
+            case RETENTION_MS, SEGMENT_MS, MAX_COMPACTION_LAG_MS -> limit(text, DURATION_MS_MAX);
+            case RETENTION_BYTES -> limit(text, Long.MAX_VALUE - 1);
+            case DELETE_RETENTION_MS, MIN_COMPACTION_LAG_MS -> nearest(text, 0, DURATION_MS_MAX);
+            case SEGMENT_BYTES -> nearest(text, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
+            case CLEANUP_POLICY -> text.contains(",") ? COMPACT + "," + DELETE : text;
+            default -> text;
+        };
+    }
+
+    private static String limit(String text, long last) {
+        long value = Long.parseLong(text);
+        return value < 0 || value > last ? Long.toString(NO_LIMIT) : text;
+    }
+
+    private static String nearest(String text, long first, long last) {
+        return Long.toString(Math.max(first, Math.min(last, Long.parseLong(text))));
     }
 
     /**
@@ -88,12 +145,31 @@ public record TopicConfig(Map<String, String> overrides) {
      * @throws IllegalArgumentException if a value is malformed or out of range
      */
     public TopicConfig with(Map<String, String> changes) {
-        Map<String, String> merged = new TreeMap<>(overrides);
+        Map<String, String> merged = new TreeMap<>(asSet);
         merged.putAll(changes);
-        return new TopicConfig(merged);
+        Set<String> unchanged = new TreeSet<>(inherited);
+        unchanged.removeAll(changes.keySet());
+        return new TopicConfig(merged, unchanged);
     }
 
-    /** Returns the overridden settings, sorted by name. */
+    /** Marks settings as copies of a broker's defaults, until they are changed. */
+    public TopicConfig inheriting(Collection<String> names) {
+        Set<String> all = new TreeSet<>(inherited);
+        all.addAll(names);
+        return new TopicConfig(asSet, all);
+    }
+
+    /** Returns whether the value is a copy of a broker's default, and was not set on the topic. */
+    public boolean isInherited(String name) {
+        return inherited.contains(name);
+    }
+
+    /** Returns the settings as Kafka would describe them, sorted by name. */
+    public Map<String, String> asSet() {
+        return asSet;
+    }
+
+    /** Returns the overridden settings with the values in effect, sorted by name. */
     public Map<String, String> toMap() {
         return overrides;
     }
@@ -117,6 +193,12 @@ public record TopicConfig(Map<String, String> overrides) {
     /** Returns the effective size limit, or empty for the broker's. */
     public OptionalLong retentionBytes() {
         return hasRetention() ? number(RETENTION_BYTES) : OptionalLong.of(NO_LIMIT);
+    }
+
+    /** Returns the longest time until a record is fsynced, {@link #NO_LIMIT}, or empty for the broker's. */
+    public OptionalLong flushMs() {
+        String text = overrides.get(FLUSH_MS);
+        return text == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(limit(text, DURATION_MS_MAX)));
     }
 
     /** Returns the size of the largest batch that the leader accepts, or empty for the broker's limit. */
@@ -164,85 +246,38 @@ public record TopicConfig(Map<String, String> overrides) {
         return NONE.equals(overrides.get(CLEANUP_POLICY));
     }
 
-    /** Returns the oldest schema version whose brokers know all of these overrides. */
+    /** Returns the oldest schema version whose brokers enforce all of these overrides. */
     public int sinceVersion() {
-        if (keepsAllRecords() || !VERSION_1_NAMES.containsAll(overrides.keySet())) {
+        if (keepsAllRecords() || !Collections.disjoint(VERSION_2_NAMES, overrides.keySet())) {
             return 2;
         }
-        return VERSION_0_NAMES.containsAll(overrides.keySet()) ? 0 : 1;
+        return VERSION_0_NAMES.containsAll(forVersion1().keySet()) ? 0 : 1;
     }
 
-    /** Returns an empty string if there is nothing to store. */
-    private static String canonical(String name, String text) {
-        return switch (name) {
-            case RETENTION_MS -> whole(name, text, 0, DURATION_MS_MAX, true);
-            case RETENTION_BYTES -> whole(name, text, 0, Long.MAX_VALUE - 1, true);
-            case DELETE_RETENTION_MS, MIN_COMPACTION_LAG_MS -> whole(name, text, 0, DURATION_MS_MAX, false);
-            case SEGMENT_BYTES -> whole(name, text, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX, false);
-            case SEGMENT_MS, MAX_COMPACTION_LAG_MS -> whole(name, text, 1, DURATION_MS_MAX, true);
-            case UNCLEAN_ELECTION -> flag(name, text);
-            case CLEANUP_POLICY -> policy(text);
-            case MIN_CLEANABLE_DIRTY_RATIO -> ratio(name, text);
-            case MAX_MESSAGE_BYTES -> whole(name, text, 0, Integer.MAX_VALUE, false);
-            case TIMESTAMP_TYPE -> timestampType(text);
-            case TIMESTAMP_BEFORE_MAX_MS, TIMESTAMP_AFTER_MAX_MS, TIMESTAMP_DIFFERENCE_MAX_MS ->
-                whole(name, text, 0, Long.MAX_VALUE, false);
-            default -> "";
-        };
+    /** Returns the oldest schema version whose brokers keep all of this configuration when they copy it. */
+    public int formatVersion() {
+        return inherited.isEmpty() && asSet.equals(forVersion1()) ? sinceVersion() : 2;
     }
 
-    private static String timestampType(String text) {
-        return Stream.of(CREATE_TIME, LOG_APPEND_TIME)
-                .filter(text::equalsIgnoreCase)
-                .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("unknown timestamp type: " + TIMESTAMP_TYPE + "=" + text
-                        + "; choose CreateTime or LogAppendTime"));
+    /** Returns the overrides whose names brokers of version 1 know. */
+    public Map<String, String> forVersion1() {
+        Map<String, String> known = new TreeMap<>(overrides);
+        known.keySet().retainAll(VERSION_1_NAMES);
+        return known;
     }
 
-    private static String whole(String name, String text, long first, long last, boolean mayBeUnlimited) {
-        long value;
-        try {
-            value = Long.parseLong(text);
-        } catch (NumberFormatException notANumber) {
-            throw new IllegalArgumentException("a setting must be a whole number: " + name + "=" + text, notANumber);
-        }
-        if ((value < first || value > last) && !(mayBeUnlimited && value == NO_LIMIT)) {
-            throw new IllegalArgumentException("out of range: " + name + "=" + value + "; choose " + first + " to "
-                    + last + (mayBeUnlimited ? ", or -1 for no limit" : ""));
-        }
-        return Long.toString(value);
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof TopicConfig that && asSet.equals(that.asSet) && inherited.equals(that.inherited);
     }
 
-    private static String flag(String name, String text) {
-        return switch (text.toLowerCase(Locale.ROOT)) {
-            case "true" -> "true";
-            case "false" -> "";
-            default -> throw new IllegalArgumentException("a setting must be true or false: " + name + "=" + text);
-        };
+    @Override
+    public int hashCode() {
+        return asSet.hashCode();
     }
 
-    private static String policy(String text) {
-        List<String> parts = Arrays.stream(text.toLowerCase(Locale.ROOT).split(",", -1))
-                .map(String::strip)
-                .distinct()
-                .sorted()
-                .toList();
-        if (!List.of(COMPACT, DELETE).containsAll(parts) && !parts.equals(List.of(NONE))) {
-            throw new IllegalArgumentException("unknown cleanup policy: " + CLEANUP_POLICY + "=" + text
-                    + "; choose 'delete', 'compact', 'compact,delete' or 'none'");
-        }
-        return String.join(",", parts);
-    }
-
-    private static String ratio(String name, String text) {
-        try {
-            double value = Double.parseDouble(text);
-            if (value >= 0 && value <= 1) {
-                return Double.toString(value);
-            }
-        } catch (NumberFormatException notANumber) {
-            // Rejected below, like a number out of range.
-        }
-        throw new IllegalArgumentException("out of range: " + name + "=" + text + "; choose a number from 0 to 1");
+    @Override
+    public String toString() {
+        return asSet.toString();
     }
 }

@@ -114,7 +114,7 @@ public record TopicState(
         if (revision != other.revision) {
             return revision > other.revision;
         }
-        return config.sinceVersion() > other.config.sinceVersion()
+        return config.formatVersion() > other.config.formatVersion()
                 || (other.growth.equals(GrowthScope.NONE) && !growth.equals(GrowthScope.NONE));
     }
 

@@ -13,6 +13,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.Replica;
+import io.tidemark.text.ConfigKeys;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -108,15 +109,28 @@ public final class MetadataJson {
             if (config.isUncleanElectionAllowed()) {
                 json.writeBooleanField(TopicConfig.UNCLEAN_ELECTION, true);
             }
-            if (config.sinceVersion() > 0) {
-                // Brokers of version 1 would reject the whole topic for a policy that they do not know.
-                json.writeObjectFieldStart(config.sinceVersion() > 1 ? "config2" : "config");
-                for (Map.Entry<String, String> setting : config.toMap().entrySet()) {
-                    json.writeStringField(setting.getKey(), setting.getValue());
-                }
-                json.writeEndObject();
+            // Brokers of version 1 would reject the whole topic for a value that they do not know.
+            if (!config.keepsAllRecords() && new TopicConfig(config.forVersion1()).sinceVersion() > 0) {
+                writeSettings(json, "config", config.forVersion1());
+            }
+            if (config.formatVersion() > 1) {
+                writeSettings(json, "config2", config.asSet());
+            }
+            List<String> inherited =
+                    config.asSet().keySet().stream().filter(config::isInherited).toList();
+            if (!inherited.isEmpty()) {
+                json.writeStringField("inherited", String.join(",", inherited));
             }
         });
+    }
+
+    private static void writeSettings(JsonGenerator json, String field, Map<String, String> settings)
+            throws IOException {
+        json.writeObjectFieldStart(field);
+        for (Map.Entry<String, String> setting : settings.entrySet()) {
+            json.writeStringField(setting.getKey(), setting.getValue());
+        }
+        json.writeEndObject();
     }
 
     public static TopicState decodeTopic(String key, byte[] value) {
@@ -141,8 +155,8 @@ public final class MetadataJson {
         Map<String, String> overrides = new TreeMap<>();
         String field = topic.has("config2") ? "config2" : "config";
         if (topic.has(field)) {
-            JsonFields config = topic.objectField(field);
-            TopicConfig.NAMES.stream().filter(config::has).forEach(name -> overrides.put(name, config.text(name)));
+            JsonFields settings = topic.objectField(field);
+            TopicConfig.NAMES.stream().filter(settings::has).forEach(name -> overrides.put(name, settings.text(name)));
         } else {
             for (String name : List.of(TopicConfig.RETENTION_MS, TopicConfig.RETENTION_BYTES)) {
                 topic.optionalLong(name).ifPresent(value -> overrides.put(name, Long.toString(value)));
@@ -151,7 +165,8 @@ public final class MetadataJson {
                 overrides.put(TopicConfig.UNCLEAN_ELECTION, "true");
             }
         }
-        return new TopicConfig(overrides);
+        TopicConfig config = new TopicConfig(overrides);
+        return topic.has("inherited") ? config.inheriting(ConfigKeys.items(topic.text("inherited"))) : config;
     }
 
     /**

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 
 /** Collects the logs of one topic id and derives the topic state from them. Pure. */
 final class TopicSurvey {
-    private static final Map<String, String> KEEP_EVERYTHING = Map.of(
-            TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1", TopicConfig.UNCLEAN_ELECTION, "false");
+    private static final Map<String, String> KEEP_EVERYTHING =
+            Map.of(TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1", TopicConfig.UNCLEAN_ELECTION, "");
 
     private final String name;
     private final UUID id;

@@ -289,12 +289,11 @@ class ControlRequestsTest implements ControlRequests.Host {
         assertInvalid(
                 new AdminCommand((short) 99, 0, "t", Map.of(), List.of()),
                 "unknown operation: operation=99; the client is newer than the broker, update the brokers");
-        assertInvalid(
-                command(Map.of("color", "red"), List.of()),
-                "unknown setting: topic=t, setting=color; known are [cleanup.policy, delete.retention.ms, durability,"
-                        + " max.compaction.lag.ms, min.cleanable.dirty.ratio, min.compaction.lag.ms, min.isr,"
-                        + " partitions, placement, replication.factor, retention.bytes, retention.ms, segment.bytes,"
-                        + " segment.ms, unclean.leader.election.enable]");
+        AdminReply unknown = send(command(Map.of("color", "red"), List.of()));
+        assertEquals(ErrorCode.INVALID_REQUEST, unknown.code());
+        assertTrue(
+                unknown.message().startsWith("unknown setting: topic=t, setting=color; known are [cleanup.policy, "),
+                unknown.message());
         assertInvalid(
                 command(Map.of("partitions", "many"), List.of()),
                 "a setting must be a whole number: topic=t, partitions=many");

@@ -169,9 +169,9 @@ class TopicAlterationTest {
         assertRejected(core, 1, set("min.isr", "4"), "min.isr='4'; choose 1 to 3");
         assertRejected(core, 2, set("min.isr", ""), "min.isr=''");
         assertRejected(core, 3, set("min.isr", "many"), "min.isr='many'");
-        assertRejected(core, 4, set("retention.ms", "-2"), "retention.ms=-2; choose 0 to");
+        assertRejected(core, 4, set("retention.ms", "-2"), "retention.ms=-2; choose -1 or more");
         assertRejected(core, 5, set("retention.bytes", "1.5"), "retention.bytes=1.5, topic=t");
-        assertRejected(core, 6, set("colour", "1"), "setting=colour; expected one of [durability, min.isr, retention.");
+        assertRejected(core, 6, set("colour", "1"), "setting=colour; expected one of [durability, min.isr, cleanup.");
         core.admin(7, set("min.isr", "2"));
         assertTrue(out.reply(7) instanceof AdminResult.NoChange, out.reply(7).toString());
         core.admin(8, new AlterTopic("absent", Map.of("min.isr", "1")));
@@ -185,10 +185,10 @@ class TopicAlterationTest {
     void shouldRejectInvalidCompactionSettings() {
         ControllerCore core = started(TOPIC);
         assertRejected(core, 1, set("cleanup.policy", "compact,"), "cleanup.policy=compact,; choose");
-        assertRejected(core, 2, set("segment.bytes", "-1"), "segment.bytes=-1; choose 1024 to");
-        assertRejected(core, 3, set("segment.ms", "0"), "segment.ms=0; choose 1 to");
+        assertRejected(core, 2, set("segment.bytes", "-1"), "segment.bytes=-1; choose 14 to");
+        assertRejected(core, 3, set("segment.ms", "0"), "segment.ms=0; choose 1 or more");
         assertRejected(core, 4, set("min.cleanable.dirty.ratio", "NaN"), "ratio=NaN; choose a number from 0 to 1");
-        assertRejected(core, 5, set("delete.retention.ms", "-1"), "delete.retention.ms=-1; choose 0 to");
+        assertRejected(core, 5, set("delete.retention.ms", "-1"), "delete.retention.ms=-1; choose 0 or more");
         core.admin(6, set("cleanup.policy", "delete, compact"));
         assertEquals(
                 Map.of("cleanup.policy", "compact,delete"),
@@ -211,6 +211,49 @@ class TopicAlterationTest {
                 "brokers=[4]; upgrade them first");
         core.admin(3, set("retention.ms", "5"));
         assertEquals(1, out.creations.size());
+    }
+
+    // Kafka Streams sets the timestamp type on each of its topics, also during an upgrade.
+    @Test
+    void shouldAcceptOnlyWhatABrokerOfVersion1Enforces() {
+        var settings = new ControllerSettings(false, 10, 1, 1, Map.of("message.timestamp.type", "CreateTime"));
+        ControllerCore core = new ControllerCore(7, settings, new Random(1), out, true);
+        BrokerRegistration old = new BrokerRegistration(
+                4, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, 1, null, 0, 0);
+        core.start(ClusterImage.empty("c").toBuilder()
+                .brokers(Map.of(4, old))
+                .topic(TOPIC)
+                .build());
+        assertRejected(core, 1, set("message.timestamp.type", "LogAppendTime"), "upgrade them first");
+        assertRejected(core, 2, set("max.message.bytes", "5"), "upgrade them first");
+        assertRejected(core, 3, set("flush.ms", "5"), "upgrade them first");
+        assertRejected(core, 4, set("message.timestamp.after.max.ms", "5"), "upgrade them first");
+        Map<String, String> harmless = Map.of("message.timestamp.type", "CreateTime", "compression.type", "zstd");
+        core.admin(5, new AlterTopic("t", harmless));
+        assertEquals(harmless, out.creations.get(0).topic().config().toMap());
+    }
+
+    @Test
+    void shouldKeepKafkasNamesConsistentWithTidemarks() {
+        TopicState topic = altered(TOPIC, Map.of("min.insync.replicas", "5", "flush.messages", "1000"));
+        assertEquals(5, topic.minIsr());
+        assertEquals(Durability.FSYNCED, topic.durability());
+        assertEquals(
+                Map.of("min.insync.replicas", "5", "flush.messages", "1000"),
+                topic.config().asSet());
+        assertEquals(
+                Durability.REPLICATED,
+                altered(topic, Map.of("flush.messages", "" + Long.MAX_VALUE)).durability());
+        assertEquals(topic, altered(topic, Map.of("colour", "")));
+
+        TopicState reset = topic.with(2, Durability.REPLICATED, TopicConfig.DEFAULT);
+        assertEquals(reset, altered(topic, Map.of("min.insync.replicas", "", "flush.messages", "")));
+        assertEquals(reset, altered(topic, Map.of("min.isr", "2", "durability", "replicated")));
+    }
+
+    private static TopicState altered(TopicState topic, Map<String, String> changes) {
+        TopicDefaults defaults = new TopicDefaults(1, 1, 2, TopicConfig.DEFAULT, Map.of());
+        return TopicAlteration.altered(topic, defaults.alteration(topic.name(), changes));
     }
 
     private void assertRejected(ControllerCore core, long requestId, ControllerRequest request, String part) {

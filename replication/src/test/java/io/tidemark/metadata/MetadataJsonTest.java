@@ -104,6 +104,30 @@ class MetadataJsonTest {
     }
 
     @Test
+    void shouldShowOlderBrokersOnlyTheSettingsAndValuesThatTheyKnow() {
+        TopicConfig config = new TopicConfig(Map.of(
+                        "cleanup.policy", "delete,compact",
+                        "compression.type", "zstd",
+                        "delete.retention.ms", "" + Long.MAX_VALUE,
+                        "retention.bytes", "-2",
+                        "retention.ms", "" + Long.MAX_VALUE,
+                        "segment.bytes", "14",
+                        "unclean.leader.election.enable", "false"))
+                .inheriting(List.of("segment.bytes"));
+        TopicState topic = new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED).configured(config);
+        String json = text(MetadataJson.encode(topic));
+        String forOlder = "\"retention.ms\":-1,\"retention.bytes\":-1,\"config\":{"
+                + "\"cleanup.policy\":\"compact,delete\","
+                + "\"delete.retention.ms\":\"3155760000000\",\"retention.bytes\":\"-1\",\"retention.ms\":\"-1\","
+                + "\"segment.bytes\":\"1024\"},\"config2\"";
+        assertTrue(json.contains(forOlder), json);
+        assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
+        assertEquals(1, config.sinceVersion());
+        // The copy that an older controller publishes must not replace the stored topic.
+        assertTrue(topic.isNewerThan(topic.configured(new TopicConfig(config.forVersion1()))));
+    }
+
+    @Test
     void shouldStoreWhichPartitionsGrow() {
         GrowthScope scope = new GrowthScope(true, BigInteger.valueOf(0x11));
         TopicState topic =

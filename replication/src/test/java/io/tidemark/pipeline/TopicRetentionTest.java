@@ -33,7 +33,7 @@ class TopicRetentionTest {
 
     // Retention is shortened, lifted and left to the broker again, without opening the log again.
     @Test
-    void shouldKeepRecordsWithinTheTopicsRetention() {
+    void shouldApplyTheTopicsRetentionAndFlushInterval() {
         LogConfig config = LogConfig.builder()
                 .segmentBytes(4096)
                 .batchBytesMax(1024)
@@ -68,6 +68,14 @@ class TopicRetentionTest {
             agent.configure(ORDERS, TopicConfig.DEFAULT.with(Map.of("retention.ms", "60000")));
             pass(agent, log, Duration.ofMinutes(1));
             assertEquals(2, log.logStartOffset());
+
+            agent.configure(ORDERS, TopicConfig.DEFAULT.with(Map.of("flush.ms", "" + Long.MAX_VALUE)));
+            append(log);
+            pass(agent, log, Duration.ofSeconds(1));
+            assertEquals(2, log.flushedOffset());
+            agent.configure(ORDERS, TopicConfig.DEFAULT.with(Map.of("flush.ms", "0")));
+            pass(agent, log, Duration.ofMillis(1));
+            assertEquals(3, log.flushedOffset());
         }
     }
 

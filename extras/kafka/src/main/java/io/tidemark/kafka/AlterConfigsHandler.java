@@ -3,7 +3,9 @@ package io.tidemark.kafka;
 import io.tidemark.controller.AlterTopic;
 import io.tidemark.controller.GroupsTopicPolicy;
 import io.tidemark.controller.TopicAlteration;
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.TopicConfig;
+import io.tidemark.image.TopicKey;
 import io.tidemark.image.TopicState;
 import io.tidemark.kafka.AdminOutcome.Rejection;
 import io.tidemark.security.ResourceType;
@@ -12,10 +14,10 @@ import io.tidemark.text.ConfigKeys;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.AdminOperation;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -124,7 +126,7 @@ final class AlterConfigsHandler {
         admin.requireOnTopic(Right.ADMIN, resource.name());
         TopicState topic = admin.existingTopic(resource.name());
         Map<String, String> settings = settings(topic, resource);
-        Runnable checks = () -> check(topic, settings);
+        Runnable checks = () -> check(topic, settings, admin.runningBrokers());
         if (validateOnly) {
             done.accept(AdminOutcome.ofChecks(checks));
         } else {
@@ -153,47 +155,60 @@ final class AlterConfigsHandler {
     }
 
     private Map<String, String> settings(TopicState topic, Resource resource) {
-        TopicChanges changes = new TopicChanges(configs);
+        TopicChanges changes = new TopicChanges();
         for (Edit edit : resource.edits()) {
             switch (edit.operation()) {
                 case SET -> changes.set(edit.name(), edit.value());
                 case DELETE -> changes.reset(edit.name());
-                case APPEND, SUBTRACT -> changes.set(edit.name(), editedPolicy(topic, edit));
+                case APPEND, SUBTRACT -> changes.set(edit.name(), editedList(topic, edit));
                 default ->
                     throw new Rejection(Errors.INVALID_REQUEST, "unknown operation: operation=" + edit.operation());
             }
         }
-        Map<String, String> settings = changes.toNative();
         if (resource.resetsOthers()) {
-            TopicChanges.NAMES.forEach(name -> settings.putIfAbsent(name, ""));
+            changes.resetOthers();
         }
-        String minIsr = settings.get(AlterTopic.MIN_ISR);
-        if (minIsr != null) {
-            int wanted = minIsr.isEmpty() ? configs.defaults().minIsr() : Integer.parseInt(minIsr);
-            if (wanted == topic.minIsr() && wanted > topic.replicationFactor()) {
-                // A topic can be created with such a value, but not altered to it.
-                settings.remove(AlterTopic.MIN_ISR);
-            } else if (minIsr.isEmpty()) {
-                settings.put(AlterTopic.MIN_ISR, Integer.toString(Math.min(wanted, topic.replicationFactor())));
-            }
+        Map<String, String> settings = changes.toMap();
+        BrokerRegistration controller =
+                broker.image().brokers().get(broker.image().controllerBroker());
+        if (controller != null && controller.schemaVersion() < 2) {
+            adaptToOldController(topic, settings);
         }
         return settings;
     }
 
-    private static String editedPolicy(TopicState topic, Edit edit) {
-        if (!edit.name().equals(TopicConfig.CLEANUP_POLICY) || edit.value() == null) {
-            throw new Rejection(
-                    Errors.INVALID_CONFIG,
-                    "append and subtract need a value and apply only to cleanup.policy: setting="
-                            + LogText.escape(edit.name()));
+    /** Such a controller cannot reset the minimum ISR, or a setting that it does not know. */
+    private void adaptToOldController(TopicState topic, Map<String, String> settings) {
+        int minIsr = configs.defaults().minIsr();
+        if (settings.remove(TopicConfig.MIN_INSYNC_REPLICAS, "") && minIsr != topic.minIsr()) {
+            settings.put(AlterTopic.MIN_ISR, Integer.toString(Math.min(minIsr, topic.replicationFactor())));
         }
-        Set<String> policies =
-                new TreeSet<>(ConfigKeys.items(topic.config().toMap().getOrDefault(edit.name(), "delete")));
-        ConfigKeys.items(edit.value()).forEach(edit.operation() == APPEND ? policies::add : policies::remove);
-        return String.join(",", policies);
+        for (String name : TopicConfig.NAMES) {
+            if (!TopicConfig.VERSION_1_NAMES.contains(name) && !name.equals(TopicConfig.FLUSH_MESSAGES)) {
+                settings.remove(name, "");
+            }
+        }
     }
 
-    private void check(TopicState topic, Map<String, String> settings) {
+    private static String editedList(TopicState topic, Edit edit) {
+        if (edit.value() == null
+                || TopicKey.named(edit.name())
+                        .filter(key -> key.type() == TopicKey.Type.LIST)
+                        .isEmpty()) {
+            throw new Rejection(
+                    Errors.INVALID_CONFIG,
+                    "append and subtract need a value and apply only to lists, such as cleanup.policy: setting="
+                            + LogText.escape(edit.name()));
+        }
+        String byDefault = edit.name().equals(TopicConfig.CLEANUP_POLICY) ? TopicConfig.DELETE : "";
+        Set<String> items =
+                new LinkedHashSet<>(ConfigKeys.items(topic.config().asSet().getOrDefault(edit.name(), byDefault)));
+        items.remove(TopicConfig.NONE);
+        ConfigKeys.items(edit.value()).forEach(edit.operation() == APPEND ? items::add : items::remove);
+        return String.join(",", items);
+    }
+
+    private void check(TopicState topic, Map<String, String> settings, List<BrokerRegistration> running) {
         if (topic.isInternal() && !GroupsTopicPolicy.ALTERABLE.containsAll(settings.keySet())) {
             throw new Rejection(
                     Errors.INVALID_CONFIG,
@@ -201,7 +216,9 @@ final class AlterConfigsHandler {
                             + " can be changed");
         }
         try {
-            TopicAlteration.altered(topic, configs.defaults().resolve(settings));
+            AlterTopic request = configs.defaults().alteration(topic.name(), settings);
+            TopicAlteration.altered(topic, request);
+            configs.requireEnforced(topic.name(), request.changes(), running);
         } catch (IllegalArgumentException invalid) {
             throw new Rejection(Errors.INVALID_CONFIG, invalid.getMessage());
         }

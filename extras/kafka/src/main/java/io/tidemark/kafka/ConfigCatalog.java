@@ -4,10 +4,14 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.TopicLogConfig;
 import io.tidemark.controller.KafkaTopicSettings;
+import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
+import io.tidemark.image.TopicKey;
 import io.tidemark.image.TopicState;
+import io.tidemark.kafka.AdminOutcome.Rejection;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
@@ -20,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The settings of this broker and of topics, with Kafka's names and values. */
 final class ConfigCatalog {
@@ -30,26 +35,17 @@ final class ConfigCatalog {
     private static final byte BROKER_SOURCE = 4;
     private static final byte DEFAULT_SOURCE = 5;
 
-    /** Kafka's type of a value. */
-    enum Type {
-        BOOLEAN(1),
-        STRING(2),
-        INT(3),
-        LONG(5),
-        DOUBLE(6),
-        LIST(7);
-
-        final byte code;
-
-        Type(int code) {
-            this.code = (byte) code;
-        }
-    }
-
     /** A setting's value, and where it comes from. */
-    record Entry(String name, Type type, String value, byte source, boolean isReadOnly) {
-        Entry overridden(String text) {
-            return new Entry(name, type, text, TOPIC_SOURCE, false);
+    record Entry(String name, TopicKey.Type type, String value, byte source, boolean isReadOnly) {
+        byte typeCode() {
+            return switch (type) {
+                case BOOLEAN -> 1;
+                case STRING -> 2;
+                case INT -> 3;
+                case LONG -> 5;
+                case DOUBLE -> 6;
+                case LIST -> 7;
+            };
         }
     }
 
@@ -62,103 +58,103 @@ final class ConfigCatalog {
     ConfigCatalog(BrokerConfig config) {
         defaults = BrokerAgents.topicDefaults(config);
         log = BrokerAgents.logConfig(config);
-        addAlterable(config);
-        addFixed(config);
+        addEffective(config);
+        addStoredOnly(config);
         addBrokerOnly(config);
     }
 
-    private void addAlterable(BrokerConfig config) {
-        alterable(TopicConfig.CLEANUP_POLICY, "log.cleanup.policy", Type.LIST, "delete");
-        alterable(
+    private void addEffective(BrokerConfig config) {
+        topic(TopicConfig.CLEANUP_POLICY, "log.cleanup.policy", "delete");
+        topic(
                 TopicConfig.RETENTION_MS,
                 "log.retention.ms",
-                Type.LONG,
                 limit(config.retentionAge().toMillis()));
-        alterable(TopicConfig.RETENTION_BYTES, "log.retention.bytes", Type.LONG, limit(config.retentionBytes()));
-        alterable(TopicConfig.SEGMENT_BYTES, "log.segment.bytes", Type.INT, config.segmentBytes());
-        alterable(
-                TopicConfig.SEGMENT_MS,
-                "log.roll.ms",
-                Type.LONG,
-                log.segmentAge().toMillis());
-        alterable(
+        topic(TopicConfig.RETENTION_BYTES, "log.retention.bytes", limit(config.retentionBytes()));
+        topic(TopicConfig.SEGMENT_BYTES, "log.segment.bytes", config.segmentBytes());
+        topic(TopicConfig.SEGMENT_MS, "log.roll.ms", log.segmentAge().toMillis());
+        topic(
                 TopicConfig.DELETE_RETENTION_MS,
                 "log.cleaner.delete.retention.ms",
-                Type.LONG,
                 log.tombstoneRetention().toMillis());
-        alterable(
-                TopicConfig.MIN_CLEANABLE_DIRTY_RATIO,
-                "log.cleaner.min.cleanable.ratio",
-                Type.DOUBLE,
-                log.dirtyRatioMin());
-        alterable(
+        topic(TopicConfig.MIN_CLEANABLE_DIRTY_RATIO, "log.cleaner.min.cleanable.ratio", log.dirtyRatioMin());
+        topic(
                 TopicConfig.MIN_COMPACTION_LAG_MS,
                 "log.cleaner.min.compaction.lag.ms",
-                Type.LONG,
                 log.compactionLagMin().toMillis());
-        alterable(
+        topic(
                 TopicConfig.MAX_COMPACTION_LAG_MS,
                 "log.cleaner.max.compaction.lag.ms",
-                Type.LONG,
                 log.compactionLagMax().toMillis());
-        alterable(TopicConfig.UNCLEAN_ELECTION, TopicConfig.UNCLEAN_ELECTION, Type.BOOLEAN, false);
-        alterable(KafkaTopicSettings.MIN_INSYNC_REPLICAS, "min.insync.replicas", Type.INT, config.minIsr());
-        alterable(KafkaTopicSettings.FLUSH_MESSAGES, "log.flush.interval.messages", Type.LONG, Long.MAX_VALUE);
+        topic(TopicConfig.UNCLEAN_ELECTION, TopicConfig.UNCLEAN_ELECTION, false);
+        topic(TopicConfig.MIN_INSYNC_REPLICAS, "min.insync.replicas", config.minIsr());
+        topic(TopicConfig.FLUSH_MESSAGES, "log.flush.interval.messages", Long.MAX_VALUE);
+        Map.of(
+                        TopicConfig.MAX_MESSAGE_BYTES, "message.max.bytes",
+                        TopicConfig.TIMESTAMP_TYPE, "log.message.timestamp.type",
+                        TopicConfig.TIMESTAMP_BEFORE_MAX_MS, "log.message.timestamp.before.max.ms",
+                        TopicConfig.TIMESTAMP_AFTER_MAX_MS, "log.message.timestamp.after.max.ms",
+                        TopicConfig.FLUSH_MS, "log.flush.interval.ms")
+                .forEach((name, brokerName) -> topic(
+                        name,
+                        brokerName,
+                        Objects.requireNonNull(defaults.brokerWide().get(name))));
     }
 
-    private void addFixed(BrokerConfig config) {
-        String timestampType = Objects.requireNonNull(defaults.brokerWide().get(KafkaTopicSettings.TIMESTAMP_TYPE));
-        fixed(KafkaTopicSettings.TIMESTAMP_TYPE, "log.message.timestamp.type", Type.STRING, timestampType);
-        fixed(KafkaTopicSettings.MAX_MESSAGE_BYTES, "message.max.bytes", Type.INT, config.batchBytesMax());
-        fixed(
-                KafkaTopicSettings.FLUSH_MS,
-                "log.flush.interval.ms",
-                Type.LONG,
-                config.flushInterval().toMillis());
-        fixed("compression.type", "compression.type", Type.STRING, "producer");
-        fixed("index.interval.bytes", "log.index.interval.bytes", Type.INT, config.indexIntervalBytes());
-        fixed("segment.index.bytes", "log.index.size.max.bytes", Type.INT, log.indexBytes());
-        fixed("segment.jitter.ms", "log.roll.jitter.ms", Type.LONG, 0);
-        fixed("preallocate", "log.preallocate", Type.BOOLEAN, false);
+    private void addStoredOnly(BrokerConfig config) {
+        for (TopicKey key : TopicKey.ALL) {
+            key.kafkaDefault()
+                    .ifPresent(value -> topicEntries.put(key.name(), entry(key.name(), value, DEFAULT_SOURCE)));
+        }
+        topic("compression.type", "compression.type", "producer");
+        topic("index.interval.bytes", "log.index.interval.bytes", config.indexIntervalBytes());
+        topic("segment.index.bytes", "log.index.size.max.bytes", log.indexBytes());
+        topic("segment.jitter.ms", "log.roll.jitter.ms", 0);
+        topic("preallocate", "log.preallocate", false);
     }
 
     /** An explicit list, so that no secret or coordination address can appear. */
     private void addBrokerOnly(BrokerConfig config) {
-        broker("broker.id", Type.INT, config.brokerId());
-        broker("node.id", Type.INT, config.brokerId());
-        broker("broker.rack", Type.STRING, config.rack());
-        broker("num.partitions", Type.INT, config.defaultPartitions());
-        broker("default.replication.factor", Type.INT, config.defaultReplicationFactor());
-        broker("auto.create.topics.enable", Type.BOOLEAN, config.autoCreateTopics());
-        broker("delete.topic.enable", Type.BOOLEAN, config.deleteTopicEnable());
-        broker("auto.leader.rebalance.enable", Type.BOOLEAN, config.controller().autoLeaderRebalance());
-        broker("replica.lag.time.max.ms", Type.LONG, config.replicaLagMax().toMillis());
+        broker("broker.id", TopicKey.Type.INT, config.brokerId());
+        broker("node.id", TopicKey.Type.INT, config.brokerId());
+        broker("broker.rack", TopicKey.Type.STRING, config.rack());
+        broker("num.partitions", TopicKey.Type.INT, config.defaultPartitions());
+        broker("default.replication.factor", TopicKey.Type.INT, config.defaultReplicationFactor());
+        broker("auto.create.topics.enable", TopicKey.Type.BOOLEAN, config.autoCreateTopics());
+        broker("delete.topic.enable", TopicKey.Type.BOOLEAN, config.deleteTopicEnable());
+        broker(
+                "auto.leader.rebalance.enable",
+                TopicKey.Type.BOOLEAN,
+                config.controller().autoLeaderRebalance());
+        broker(
+                "replica.lag.time.max.ms",
+                TopicKey.Type.LONG,
+                config.replicaLagMax().toMillis());
         broker(
                 "offsets.retention.minutes",
-                Type.INT,
+                TopicKey.Type.INT,
                 Math.min(Integer.MAX_VALUE, config.offsetsRetention().toMinutes()));
-        broker("offsets.topic.num.partitions", Type.INT, GroupsTopic.PARTITIONS);
-        broker("max.connections", Type.INT, config.connectionsMax());
-        broker("max.connections.per.ip", Type.INT, config.connectionsPerIpMax());
+        broker("offsets.topic.num.partitions", TopicKey.Type.INT, GroupsTopic.PARTITIONS);
+        broker("max.connections", TopicKey.Type.INT, config.connectionsMax());
+        broker("max.connections.per.ip", TopicKey.Type.INT, config.connectionsPerIpMax());
         broker(
                 "connections.max.idle.ms",
-                Type.LONG,
+                TopicKey.Type.LONG,
                 limit(config.connectionIdleMax().toMillis()));
-        broker("queued.max.request.bytes", Type.LONG, config.requestMemoryBytes());
+        broker("queued.max.request.bytes", TopicKey.Type.LONG, config.requestMemoryBytes());
     }
 
-    private void alterable(String name, String brokerName, Type type, Object value) {
-        topicEntries.put(name, new Entry(name, type, value.toString(), DEFAULT_SOURCE, false));
+    private void topic(String name, String brokerName, Object value) {
+        Entry entry = entry(name, value.toString(), DEFAULT_SOURCE);
+        topicEntries.put(name, entry);
         String forNewTopics = defaults.config().toMap().getOrDefault(name, value.toString());
-        brokerEntriesByTopicKey.put(name, broker(brokerName, type, kafkaValue(name, forNewTopics)));
+        brokerEntriesByTopicKey.put(name, broker(brokerName, entry.type(), kafkaValue(name, forNewTopics)));
     }
 
-    private void fixed(String name, String brokerName, Type type, Object value) {
-        topicEntries.put(name, new Entry(name, type, value.toString(), DEFAULT_SOURCE, true));
-        brokerEntriesByTopicKey.put(name, broker(brokerName, type, value));
+    private static Entry entry(String name, String value, byte source) {
+        return new Entry(name, TopicKey.named(name).orElseThrow().type(), kafkaValue(name, value), source, false);
     }
 
-    private Entry broker(String name, Type type, Object value) {
+    private Entry broker(String name, TopicKey.Type type, Object value) {
         Entry entry = new Entry(name, type, value.toString(), BROKER_SOURCE, true);
         brokerEntries.put(name, entry);
         return entry;
@@ -168,9 +164,22 @@ final class ConfigCatalog {
         return value == Long.MAX_VALUE ? TopicConfig.NO_LIMIT : value;
     }
 
-    /** Kafka writes -1 for no limit only in retention settings. */
+    /** Replaces the values that only Tidemark has with Kafka's equivalents. */
     private static String kafkaValue(String name, String value) {
-        return value.equals("-1") && !name.startsWith("retention.") ? KafkaTopicSettings.UNLIMITED : value;
+        return switch (name) {
+            case TopicConfig.SEGMENT_MS, TopicConfig.MAX_COMPACTION_LAG_MS ->
+                value.equals("-1") ? KafkaTopicSettings.UNLIMITED : value;
+            case TopicConfig.CLEANUP_POLICY -> value.equals(TopicConfig.NONE) ? "" : value;
+            default -> value;
+        };
+    }
+
+    /** Throws a {@link Rejection} if a running broker is too old for the settings, as the controller would. */
+    void requireEnforced(String topic, Map<String, String> settings, List<BrokerRegistration> running) {
+        TopicCreation.versionRejection(topic, settings, defaults.brokerWide(), running)
+                .ifPresent(reason -> {
+                    throw new Rejection(Errors.INVALID_CONFIG, reason);
+                });
     }
 
     TopicDefaults defaults() {
@@ -182,7 +191,7 @@ final class ConfigCatalog {
     }
 
     /** Returns the broker's default for a topic setting. */
-    Optional<Entry> brokerDefault(String topicKey) {
+    private Optional<Entry> brokerDefault(String topicKey) {
         return Optional.ofNullable(brokerEntriesByTopicKey.get(topicKey));
     }
 
@@ -196,25 +205,31 @@ final class ConfigCatalog {
 
     Collection<Entry> ofTopic(TopicState topic, ClusterImage image) {
         Map<String, Entry> entries = new TreeMap<>(topicEntries);
-        TopicLogConfig.overrides(log, topic)
-                .toMap()
-                .forEach((name, value) ->
-                        entries.computeIfPresent(name, (key, entry) -> entry.overridden(kafkaValue(name, value))));
-        if (topic.durability() == Durability.FSYNCED) {
-            entries.computeIfPresent(KafkaTopicSettings.FLUSH_MESSAGES, (key, entry) -> entry.overridden("1"));
-        }
-        if (defaults.config().isUncleanElectionAllowed()) {
-            // The value false is not stored, even where it overrides the broker's.
-            entries.computeIfPresent(TopicConfig.UNCLEAN_ELECTION, (key, entry) -> entry.overridden(entry.value()));
-        }
         // Unlike Kafka's, the minimum in effect never exceeds the number of replicas.
         int replicas = image.partition(new PartitionId(topic.topicId(), 0))
                 .map(known -> known.state().assignment().size())
                 .orElse(topic.replicationFactor());
         int minIsr = Math.min(topic.minIsr(), replicas);
-        byte source = minIsr == Math.min(defaults.minIsr(), replicas) ? DEFAULT_SOURCE : TOPIC_SOURCE;
-        String name = KafkaTopicSettings.MIN_INSYNC_REPLICAS;
-        entries.put(name, new Entry(name, Type.INT, Integer.toString(minIsr), source, false));
+        put(
+                entries,
+                TopicConfig.MIN_INSYNC_REPLICAS,
+                Integer.toString(minIsr),
+                minIsr == Math.min(defaults.minIsr(), replicas) ? DEFAULT_SOURCE : TOPIC_SOURCE);
+        if (topic.durability() == Durability.FSYNCED) {
+            put(entries, TopicConfig.FLUSH_MESSAGES, "1", TOPIC_SOURCE);
+        }
+        TopicConfig config = TopicLogConfig.overrides(log, topic);
+        config.number(TopicConfig.TIMESTAMP_DIFFERENCE_MAX_MS).ifPresent(ms -> {
+            put(entries, TopicConfig.TIMESTAMP_BEFORE_MAX_MS, Long.toString(ms), DEFAULT_SOURCE);
+            put(entries, TopicConfig.TIMESTAMP_AFTER_MAX_MS, Long.toString(ms), DEFAULT_SOURCE);
+        });
+        config.asSet()
+                .forEach((name, value) ->
+                        put(entries, name, value, config.isInherited(name) ? BROKER_SOURCE : TOPIC_SOURCE));
         return entries.values();
+    }
+
+    private static void put(Map<String, Entry> entries, String name, String value, byte source) {
+        entries.put(name, entry(name, value, source));
     }
 }

@@ -118,9 +118,9 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
     }
 
     private Map<String, String> settings(CreatableTopic topic) {
-        TopicChanges changes = new TopicChanges(configs);
+        TopicChanges changes = new TopicChanges();
         topic.configs().forEach(config -> changes.set(config.name(), config.value()));
-        Map<String, String> settings = changes.toNative();
+        Map<String, String> settings = changes.toMap();
         settings.put(AdminSettings.PARTITIONS, Integer.toString(topic.numPartitions()));
         settings.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(topic.replicationFactor()));
         return settings;
@@ -161,6 +161,7 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
                             : Errors.INVALID_REPLICA_ASSIGNMENT,
                     reason);
         });
+        configs.requireEnforced(topic.name(), topic.config().toMap(), running);
     }
 
     private CreatableTopicResult describe(@Nullable TopicState topic) {

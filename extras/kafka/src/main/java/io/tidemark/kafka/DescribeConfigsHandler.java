@@ -79,7 +79,7 @@ final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestD
                 .setValue(entry.value())
                 .setReadOnly(entry.isReadOnly())
                 .setConfigSource(entry.source())
-                .setConfigType(entry.type().code)
+                .setConfigType(entry.typeCode())
                 .setDocumentation(null);
         if (withSynonyms) {
             for (ConfigCatalog.Entry synonym : configs.synonyms(entry)) {

@@ -1,47 +1,45 @@
 package io.tidemark.kafka;
 
 import io.tidemark.controller.AlterTopic;
-import io.tidemark.controller.KafkaTopicSettings;
+import io.tidemark.controller.TopicAlteration;
 import io.tidemark.image.TopicConfig;
+import io.tidemark.image.TopicKey;
 import io.tidemark.kafka.AdminOutcome.Rejection;
 import io.tidemark.text.LogText;
-import java.util.List;
+import io.tidemark.text.Spelling;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.TreeSet;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Collects a request's settings for one topic, and throws a {@link Rejection} for those that cannot be honoured. */
+/** Collects a request's settings for one topic, and throws a {@link Rejection} for malformed ones. */
 final class TopicChanges {
-    /** The native names of all settings that a topic can have. */
-    static final List<String> NAMES = Stream.concat(
-                    Stream.of(AlterTopic.MIN_ISR, AlterTopic.DURABILITY), TopicConfig.NAMES.stream())
-            .toList();
-
-    private final ConfigCatalog catalog;
     private final Map<String, String> changes = new TreeMap<>();
 
-    TopicChanges(ConfigCatalog catalog) {
-        this.catalog = catalog;
-    }
-
     void set(String name, @Nullable String value) {
-        if (value == null || value.isBlank()) {
+        TopicKey key = TopicKey.named(name.strip()).orElse(null);
+        if (key == null && !TopicAlteration.KNOWN.contains(name.strip())) {
+            throw invalid("unknown topic setting: setting=" + LogText.escape(name)
+                    + Spelling.suggestion(name, TopicConfig.NAMES));
+        }
+        if (value == null || (value.isBlank() && (key == null || key.type() != TopicKey.Type.LIST))) {
             // The controller would restore the default, and so might start to delete records.
             throw invalid("a setting needs a value: setting=" + LogText.escape(name)
                     + "; delete the setting to restore its default");
         }
-        // Native clients warn of these settings. Kafka's protocol has no warnings.
-        if (!KafkaTopicSettings.ignored(List.of(name.strip())).isEmpty()) {
-            Optional<String> actual = catalog.brokerDefault(name.strip()).map(ConfigCatalog.Entry::value);
-            if (actual.filter(value.strip()::equalsIgnoreCase).isEmpty()) {
-                throw invalid("Tidemark does not support this topic setting: " + LogText.escape(name + "=" + value)
-                        + actual.map(text -> ", actual=" + text).orElse("") + "; remove it");
+        if (key == null) {
+            put(name, value);
+        } else if (value.isBlank()) {
+            put(name, key.name().equals(TopicConfig.CLEANUP_POLICY) ? TopicConfig.NONE : "");
+        } else {
+            try {
+                put(name, key.parse(value));
+            } catch (IllegalArgumentException rejected) {
+                throw invalid(rejected.getMessage());
             }
         }
-        put(name, value);
     }
 
     void reset(String name) {
@@ -56,25 +54,22 @@ final class TopicChanges {
         }
     }
 
-    /** Returns a modifiable map with native names, in which an empty value means a reset. */
-    Map<String, String> toNative() {
-        Map<String, String> settings;
-        try {
-            settings = KafkaTopicSettings.translate(changes, catalog.defaults().brokerWide());
-        } catch (IllegalArgumentException rejected) {
-            throw invalid(rejected.getMessage());
+    /** Resets every setting that the request does not name, under Kafka's name or Tidemark's. */
+    void resetOthers() {
+        Set<String> others = new TreeSet<>(TopicConfig.NAMES);
+        if (changes.containsKey(AlterTopic.MIN_ISR)) {
+            others.remove(TopicConfig.MIN_INSYNC_REPLICAS);
         }
-        for (String name : settings.keySet()) {
-            if (!NAMES.contains(name)) {
-                throw invalid("unknown topic setting: setting=" + LogText.escape(name)
-                        + KafkaTopicSettings.suggestion(name, NAMES));
-            }
+        if (changes.containsKey(AlterTopic.DURABILITY)) {
+            others.remove(TopicConfig.FLUSH_MESSAGES);
         }
-        String minIsr = settings.getOrDefault(AlterTopic.MIN_ISR, "");
-        if (!minIsr.isEmpty() && !minIsr.matches("[1-9][0-9]{0,3}")) {
-            throw invalid("out of range: min.insync.replicas=" + LogText.escape(minIsr)
-                    + "; choose 1 to the replication factor");
-        }
+        others.forEach(name -> changes.putIfAbsent(name, ""));
+    }
+
+    /** Returns a modifiable map, in which an empty value means a reset. Resets of unknown names are left out. */
+    Map<String, String> toMap() {
+        Map<String, String> settings = new TreeMap<>(changes);
+        settings.keySet().retainAll(TopicAlteration.KNOWN);
         return settings;
     }
 

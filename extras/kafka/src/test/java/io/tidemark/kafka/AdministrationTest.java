@@ -123,11 +123,11 @@ class AdministrationTest {
                         "partitions",
                         "1",
                         "compression.type",
-                        "zstd",
-                        "cleanup.policy",
+                        "zip",
+                        "retention.bytes",
                         "",
-                        "max.message.bytes",
-                        "5",
+                        "remote.storage.enable",
+                        "true",
                         "min.insync.replicas",
                         "0")
                 .forEach((name, value) -> invalid.put(topic(name).configs(Map.of(name, value)), Errors.INVALID_CONFIG));
@@ -220,7 +220,6 @@ class AdministrationTest {
         for (boolean validateOnly : List.of(true, false)) {
             assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.SET, "segment.bytes", "1", validateOnly));
             assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.APPEND, "retention.ms", "1", validateOnly));
-            assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.SUBTRACT, "cleanup.policy", "delete", validateOnly));
             assertTrue(assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.SET, "retension.ms", "1", validateOnly))
                     .contains("retention.ms"));
         }
@@ -229,7 +228,7 @@ class AdministrationTest {
         alter(topic, OpType.DELETE, "min.insync.replicas", null, false).get();
         alter(topic, OpType.DELETE, "leader.replication.throttled.replicas", null, false)
                 .get();
-        awaitValue(Map.of("retention.ms", "5", "cleanup.policy", "compact,delete"), () -> overrides(describe(topic)));
+        awaitValue(Map.of("retention.ms", "5", "cleanup.policy", "delete,compact"), () -> overrides(describe(topic)));
     }
 
     @Test

@@ -82,7 +82,7 @@ final class TypedInputTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"flush.messages=1", "durability=fsynced"})
+    @ValueSource(strings = {"flush.messages=1", "flush.messages=10", "durability=fsynced"})
     void shouldAcceptKafkasTopicSettings(String durability) {
         String topic = durability.replace('=', '-');
         succeed(
@@ -94,15 +94,16 @@ final class TypedInputTest {
         assertEquals(
                 NewTopic.Durability.FSYNCED, describe(topic).partitions().get(0).durability());
         assertEquals("compact", describe(topic).settings().get("cleanup.policy"));
+        assertEquals("true", describe(topic).settings().get("preallocate"));
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             min.insync.replicas=2 --min-isr 1     | conflicts with min.isr=1
             min.insync.replica=2                  | (did you mean 'min.insync.replicas'?)
-            message.timestamp.type=LogAppendTime  | the broker key timestamp.type
-            flush.ms=10                           | the broker key flush.interval.ms
-            flush.messages=10                     | durability=fsynced
+            message.timestamp.type=Now            | [CreateTime, LogAppendTime]
+            remote.storage.enable=true            | there is no remote storage
+            flush.messages=0                      | choose 1 or more
             """)
     void shouldRejectTopicSettingsThatCannotBeHonoured(String setting, String expected) {
         assertFails(expected, run("", "topic create rejected --config " + setting));

@@ -114,7 +114,7 @@ public final class BrokerAgents {
                 dependencies.nanoClock(),
                 dependencies.epochClock(),
                 dependencies.random(),
-                controllerSettings(config.controller()),
+                controllerSettings(config.controller(), topicDefaults(config)),
                 () -> count(dependencies.security().access()),
                 monitor,
                 throttle));
@@ -325,12 +325,13 @@ public final class BrokerAgents {
         return conductor.counters();
     }
 
-    private static ControllerSettings controllerSettings(ControllerConfig config) {
+    private static ControllerSettings controllerSettings(ControllerConfig config, TopicDefaults defaults) {
         return new ControllerSettings(
                 config.autoLeaderRebalance(),
                 config.leaderImbalancePercent(),
                 config.leaderRebalanceInterval().toNanos(),
-                config.leaderElectionWaitTime().toNanos());
+                config.leaderElectionWaitTime().toNanos(),
+                defaults.brokerWide());
     }
 
     public static TopicDefaults topicDefaults(BrokerConfig config) {
@@ -341,11 +342,19 @@ public final class BrokerAgents {
                 config.minIsr(),
                 new TopicConfig(config.topicDefaults()),
                 Map.of(
-                        KafkaTopicSettings.MAX_MESSAGE_BYTES,
+                        TopicConfig.MAX_MESSAGE_BYTES,
                         Integer.toString(config.batchBytesMax()),
-                        KafkaTopicSettings.TIMESTAMP_TYPE,
-                        config.timestamps().type() == TimestampType.APPEND_TIME ? "LogAppendTime" : "CreateTime",
-                        KafkaTopicSettings.FLUSH_MS,
+                        TopicConfig.TIMESTAMP_TYPE,
+                        config.timestamps().type() == TimestampType.APPEND_TIME
+                                ? TopicConfig.LOG_APPEND_TIME
+                                : TopicConfig.CREATE_TIME,
+                        TopicConfig.TIMESTAMP_BEFORE_MAX_MS,
+                        KafkaTopicSettings.UNLIMITED,
+                        TopicConfig.TIMESTAMP_AFTER_MAX_MS,
+                        KafkaTopicSettings.UNLIMITED,
+                        TopicConfig.TIMESTAMP_DIFFERENCE_MAX_MS,
+                        KafkaTopicSettings.UNLIMITED,
+                        TopicConfig.FLUSH_MS,
                         isFlushing ? Long.toString(config.flushInterval().toMillis()) : KafkaTopicSettings.UNLIMITED));
     }
 }

@@ -2,8 +2,8 @@ package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.NewTopic;
 import io.tidemark.controller.DrainBroker;
-import io.tidemark.controller.KafkaTopicSettings;
-import io.tidemark.text.LogText;
+import io.tidemark.image.TopicConfig;
+import io.tidemark.image.TopicKey;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
@@ -55,8 +55,8 @@ public final class AdminRequests {
                 .ifPresent(count -> settings.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(count)));
         topic.minIsr().ifPresent(count -> settings.put(AdminSettings.MIN_ISR, Integer.toString(count)));
         // The builder's defaults must not replace what the settings ask for.
-        final boolean hasDurability = settings.containsKey(AdminSettings.DURABILITY)
-                || settings.containsKey(KafkaTopicSettings.FLUSH_MESSAGES);
+        final boolean hasDurability =
+                settings.containsKey(AdminSettings.DURABILITY) || settings.containsKey(TopicConfig.FLUSH_MESSAGES);
         if (!hasDurability || topic.durability() != NewTopic.Durability.REPLICATED) {
             settings.put(AdminSettings.DURABILITY, topic.durability().name());
         }
@@ -102,9 +102,13 @@ public final class AdminRequests {
     }
 
     private static void warnOfIgnored(Map<String, String> settings) {
-        final List<String> ignored = KafkaTopicSettings.ignored(settings.keySet());
+        final List<String> ignored = TopicKey.ALL.stream()
+                .filter(key -> !key.hasEffect()
+                        && !settings.getOrDefault(key.name(), "").isEmpty())
+                .map(TopicKey::name)
+                .toList();
         if (!ignored.isEmpty()) {
-            LOG.warn("ignoring Kafka topic settings that have no meaning here: keys={}", LogText.escape(ignored));
+            LOG.warn("these Kafka topic settings are stored but have no effect: keys={}", ignored);
         }
     }
 
