@@ -133,6 +133,10 @@ final class ConfigCatalog {
                 "offsets.retention.minutes",
                 TopicKey.Type.INT,
                 Math.min(Integer.MAX_VALUE, config.offsetsRetention().toMinutes()));
+        broker(
+                "group.initial.rebalance.delay.ms",
+                TopicKey.Type.INT,
+                config.groupInitialRebalanceDelay().toMillis());
         broker("offsets.topic.num.partitions", TopicKey.Type.INT, GroupsTopic.PARTITIONS);
         broker("max.connections", TopicKey.Type.INT, config.connectionsMax());
         broker("max.connections.per.ip", TopicKey.Type.INT, config.connectionsPerIpMax());

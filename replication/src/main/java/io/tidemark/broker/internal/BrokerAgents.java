@@ -122,7 +122,10 @@ public final class BrokerAgents {
             conductor.checkLiveness(nowNs);
             this.coordination.renewWatches(nowNs);
         });
-        groups = new GroupSettings(config.offsetsRetention().toMillis(), config.groupMemoryBytes());
+        groups = new GroupSettings(
+                config.offsetsRetention().toMillis(),
+                config.groupInitialRebalanceDelay().toMillis(),
+                config.groupMemoryBytes());
         ConnectionHandoff handoff = new ConnectionHandoff(config.lanes());
         for (int number = 0; number < config.lanes(); number++) {
             LaneCounters counters = new LaneCounters();
