@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
@@ -142,5 +143,15 @@ class ZeroTimeoutTest {
         assertError(first.lowWatermark() == 1 ? Errors.NONE : Errors.REQUEST_TIMED_OUT, first.errorCode());
         assertEquals(1, RecordRequests.listOffset(socket, "pair", -2, 6).offset());
         KafkaFixture.await("the follower", () -> deleteRecords("pair", 0).errorCode() == Errors.NONE.code());
+    }
+
+    @Test
+    void shouldWaitForTheFsyncOfALeaderWithoutFollowers() {
+        CreatableTopic topic = topic("durable", 2);
+        topic.configs().add(new CreatableTopicConfig().setName("flush.messages").setValue("1"));
+        assertError(Errors.NONE, create(topic, 0));
+        assertError(
+                Errors.NONE,
+                send(socket, produce("durable", batch("a")).setTimeoutMs(0)).errorCode());
     }
 }
