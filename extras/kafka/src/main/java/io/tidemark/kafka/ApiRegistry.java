@@ -5,14 +5,18 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -116,9 +120,19 @@ final class ApiRegistry {
         add(Api.ALTER_CONFIGS, 0, 2, AlterConfigsRequestData::new, alter::replace);
         add(Api.INCREMENTAL_ALTER_CONFIGS, 0, 1, IncrementalAlterConfigsRequestData::new, alter::edit);
         add(Api.DESCRIBE_LOG_DIRS, 1, 3, DescribeLogDirsRequestData::new, new DescribeLogDirsHandler(broker));
+        add(
+                Api.ALTER_REPLICA_LOG_DIRS,
+                1,
+                2,
+                AlterReplicaLogDirsRequestData::new,
+                new AlterReplicaLogDirsHandler(broker));
         add(Api.ELECT_LEADERS, 0, 2, ElectLeadersRequestData::new, new ElectLeadersHandler(broker));
-        add(Api.ALTER_PARTITION_REASSIGNMENTS, 0, 0, AlterPartitionReassignmentsRequestData::new, moves::alter);
+        add(Api.ALTER_PARTITION_REASSIGNMENTS, 0, 1, AlterPartitionReassignmentsRequestData::new, moves::alter);
         add(Api.LIST_PARTITION_REASSIGNMENTS, 0, 0, ListPartitionReassignmentsRequestData::new, moves::list);
+        AclHandler acls = new AclHandler(broker);
+        add(Api.DESCRIBE_ACLS, 1, 3, DescribeAclsRequestData::new, acls::describe);
+        add(Api.CREATE_ACLS, 1, 3, CreateAclsRequestData::new, acls::create);
+        add(Api.DELETE_ACLS, 1, 3, DeleteAclsRequestData::new, acls::delete);
     }
 
     private <R extends ApiMessage> void add(Api api, int min, int max, Supplier<R> requests, ApiHandler<R> handler) {

@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import static io.tidemark.kafka.AdminAssertions.assertFails;
 import static org.apache.kafka.common.acl.AclOperation.ALTER;
 import static org.apache.kafka.common.acl.AclOperation.ALTER_CONFIGS;
 import static org.apache.kafka.common.acl.AclOperation.CREATE;
@@ -11,24 +12,42 @@ import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tidemark.security.Right;
 import io.tidemark.security.SecurityConfig;
+import io.tidemark.security.internal.AccessRule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -137,5 +156,97 @@ class AccessReportsTest {
                 group("billing-old", true).authorizedOperations());
         assertEquals(Integer.MIN_VALUE, group("billing-new", false).authorizedOperations());
         assertEquals(Integer.MIN_VALUE, group("other", true).authorizedOperations());
+    }
+
+    private static Set<String> acls(ResourcePatternFilter resource, AccessControlEntryFilter entry) throws Exception {
+        return admin.describeAcls(new AclBindingFilter(resource, entry)).values().get().stream()
+                .filter(acl -> !acl.pattern().name().startsWith("revision-"))
+                .map(acl -> acl.entry().principal() + " " + acl.entry().operation() + " "
+                        + acl.pattern().patternType() + " " + acl.pattern().name())
+                .collect(Collectors.toSet());
+    }
+
+    private static Set<String> onTopics(String name, PatternType type) throws Exception {
+        return acls(new ResourcePatternFilter(ResourceType.TOPIC, name, type), AccessControlEntryFilter.ANY);
+    }
+
+    private static Set<String> granted(String principal, AclOperation operation, AclPermissionType type)
+            throws Exception {
+        return acls(ResourcePatternFilter.ANY, new AccessControlEntryFilter(principal, null, operation, type));
+    }
+
+    @Test
+    void shouldListTheRulesThatPassAFilter() throws Exception {
+        apply("""
+                ANONYMOUS read cluster
+                User:billing read,write topic orders
+                billing read topic orders
+                billing admin group orders*
+                "CN=Jo Doe, O=Example" all topic o*
+                * read topic *
+                """);
+        String read = "User:billing READ LITERAL orders";
+        String write = "User:billing WRITE LITERAL orders";
+        String prefix = "User:CN=Jo Doe,O=Example ALL PREFIXED o";
+        String wildcard = "User:* READ LITERAL *";
+        assertEquals(Set.of(read, write, prefix, wildcard), onTopics(null, PatternType.ANY));
+        assertEquals(Set.of(read, write, prefix, wildcard), onTopics("orders", PatternType.MATCH));
+        assertEquals(Set.of(wildcard), onTopics("jobs", PatternType.MATCH));
+        assertEquals(Set.of(read, write), onTopics("orders", PatternType.ANY));
+        assertEquals(Set.of(wildcard), onTopics("*", PatternType.LITERAL));
+        assertEquals(Set.of(prefix), onTopics(null, PatternType.PREFIXED));
+        assertEquals(
+                Set.of(
+                        read,
+                        write,
+                        "User:billing DELETE PREFIXED orders",
+                        "User:billing ALTER_CONFIGS PREFIXED orders"),
+                granted("User:billing", AclOperation.ANY, AclPermissionType.ALLOW));
+        assertEquals(
+                Set.of("User:ANONYMOUS DESCRIBE LITERAL kafka-cluster"),
+                granted(null, DESCRIBE, AclPermissionType.ANY));
+        assertEquals(Set.of(), granted(null, AclOperation.ANY, AclPermissionType.DENY));
+        assertEquals(9, admin.describeAcls(AclBindingFilter.ANY).values().get().size());
+        for (int version = 1; version <= 3; version++) {
+            var unknown = socket.call(new DescribeAclsRequestData(), version, DescribeAclsResponseData.class);
+            assertEquals(Errors.INVALID_REQUEST.code(), unknown.errorCode());
+        }
+
+        apply("ANONYMOUS all topic *");
+        assertFails(
+                Errors.CLUSTER_AUTHORIZATION_FAILED,
+                admin.describeAcls(AclBindingFilter.ANY).values());
+    }
+
+    @Test
+    void shouldRejectChangesAndNameTheFile() throws Exception {
+        var acl = new AclBinding(
+                new ResourcePattern(ResourceType.TOPIC, "orders", PatternType.LITERAL),
+                new AccessControlEntry("User:billing", "*", READ, AclPermissionType.ALLOW));
+        for (boolean isAdmin : new boolean[] {false, true}) {
+            apply(isAdmin ? "ANONYMOUS admin cluster" : "ANONYMOUS describe cluster");
+            for (Future<?> change : List.of(
+                    admin.createAcls(List.of(acl)).all(),
+                    admin.deleteAcls(List.of(AclBindingFilter.ANY)).all())) {
+                String message =
+                        assertFails(isAdmin ? Errors.POLICY_VIOLATION : Errors.CLUSTER_AUTHORIZATION_FAILED, change);
+                assertEquals(isAdmin, message.contains(rules.toString()), message);
+            }
+        }
+    }
+
+    @Test
+    void shouldBoundAListing() {
+        List<AccessRule> many = IntStream.rangeClosed(0, AclHandler.ACLS_MAX)
+                .mapToObj(i -> new AccessRule(
+                        "user" + i, Set.of(Right.READ), io.tidemark.security.ResourceType.TOPIC, "orders", false))
+                .toList();
+        assertEquals(
+                AclHandler.ACLS_MAX,
+                AclHandler.matching(many.subList(1, many.size()), AclBindingFilter.ANY)
+                        .get(0)
+                        .acls()
+                        .size());
+        assertThrows(AdminOutcome.Rejection.class, () -> AclHandler.matching(many, AclBindingFilter.ANY));
     }
 }

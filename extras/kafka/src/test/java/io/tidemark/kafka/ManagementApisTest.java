@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.NewTopic;
 import io.tidemark.coordination.Secret;
 import io.tidemark.security.Principal;
 import io.tidemark.security.ResourceType;
@@ -27,16 +28,24 @@ import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDirTopic;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -505,6 +514,63 @@ class ManagementApisTest {
         move.setPartitionIndex(-1);
         assertEquals(List.of(Errors.UNKNOWN_TOPIC_OR_PARTITION), errors(reassign, 0));
         succeeds(new ListPartitionReassignmentsRequestData(), 0, CLUSTER_DESCRIBE);
+    }
+
+    @Test
+    void replicationFactorChange() {
+        var move = new ReassignablePartition().setReplicas(List.of(1, 2));
+        var reassign = new AlterPartitionReassignmentsRequestData()
+                .setAllowReplicationFactorChange(false)
+                .setTopics(List.of(new ReassignableTopic().setName("t").setPartitions(List.of(move))));
+        assertEquals(
+                List.of(Errors.INVALID_REPLICATION_FACTOR),
+                errorsIn(authorized(reassign, 1, ApiMessage.class, CLUSTER_ADMIN)));
+        move.setReplicas(List.of(1));
+        succeeds(reassign, 1, CLUSTER_ADMIN);
+    }
+
+    private static AlterReplicaLogDirsRequestData placement(String path, String topic) {
+        var directory = new AlterReplicaLogDir().setPath(path);
+        directory.topics().add(new AlterReplicaLogDirTopic().setName(topic).setPartitions(List.of(0)));
+        var request = new AlterReplicaLogDirsRequestData();
+        request.dirs().add(directory);
+        return request;
+    }
+
+    @Test
+    void replicaDirectories() {
+        String own = socket.call(new DescribeLogDirsRequestData(), 3, DescribeLogDirsResponseData.class)
+                .results()
+                .get(0)
+                .logDir();
+        cluster.client()
+                .admin()
+                .createTopic(NewTopic.builder("placed")
+                        .assignment(List.of(List.of(2)))
+                        .build());
+        await("the replica", () -> errors(placement(own, "placed"), 2).isEmpty());
+        for (int version : versions(Api.ALTER_REPLICA_LOG_DIRS)) {
+            succeeds(placement(own + "/", "placed"), version, CLUSTER_ADMIN);
+            assertEquals(List.of(Errors.REPLICA_NOT_AVAILABLE), errors(placement(own, "t"), version));
+            assertEquals(List.of(Errors.LOG_DIR_NOT_FOUND), errors(placement(own + "2", "placed"), version));
+            assertEquals(List.of(Errors.LOG_DIR_NOT_FOUND), errors(placement("\0", "placed"), version));
+        }
+    }
+
+    @Test
+    void aclsOfACustomAuthorizer() {
+        var create = new CreateAclsRequestData().setCreations(List.of(new AclCreation()));
+        var delete = new DeleteAclsRequestData().setFilters(List.of(new DeleteAclsFilter()));
+        for (int version : versions(Api.DESCRIBE_ACLS)) {
+            for (ApiMessage reply : List.of(
+                    authorized(new DescribeAclsRequestData(), version, ApiMessage.class, CLUSTER_DESCRIBE),
+                    authorized(create, version, ApiMessage.class, CLUSTER_ADMIN),
+                    authorized(delete, version, ApiMessage.class, CLUSTER_ADMIN))) {
+                assertEquals(List.of(Errors.SECURITY_DISABLED), errorsIn(reply));
+            }
+            // MirrorMaker sends this when the source has no ACL for its topics.
+            assertEquals(List.of(), errors(new CreateAclsRequestData(), version));
+        }
     }
 
     @Test

@@ -4,21 +4,31 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.NewTopic;
 import io.tidemark.junit.TidemarkCluster;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.utils.internals.Exit;
+import org.apache.kafka.tools.AclCommand;
 import org.apache.kafka.tools.GetOffsetShell;
 import org.apache.kafka.tools.TopicCommand;
 import org.apache.kafka.tools.consumer.group.ConsumerGroupCommand;
+import org.apache.kafka.tools.reassign.ReassignPartitionsCommand;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
-/** The main classes of kafka-topics.sh, kafka-consumer-groups.sh and kafka-get-offsets.sh. */
+/** The main classes of Kafka's scripts for topics, groups, offsets, ACLs, settings and reassignments. */
 class KafkaToolsIT {
     @RegisterExtension
     static final TidemarkCluster CLUSTER =
@@ -64,6 +74,69 @@ class KafkaToolsIT {
         assertEquals(List.of(), CLUSTER.client().admin().listConsumerGroups());
     }
 
+    @Test
+    void theAclToolSaysThatThereAreNoRules() {
+        String output = run(CLUSTER, AclCommand::main, "--list", 1);
+        assertTrue(output.contains("SecurityDisabledException: the broker has no authorizer"), output);
+    }
+
+    /** The two tools share a cluster, which saves time. */
+    @Test
+    void theAclAndReassignmentToolsManageASecuredCluster(@TempDir Path files) throws Exception {
+        Path rules = Files.writeString(
+                files.resolve("rules"), "ANONYMOUS all cluster\nANONYMOUS all topic *\nbilling read topic invoices-*");
+        try (TidemarkCluster cluster = TidemarkCluster.builder()
+                .brokers(2)
+                .setting("authorizer.rules.file", rules.toString())
+                .setting("broker.users", "ANONYMOUS")
+                .topic(NewTopic.builder("moved").assignment(List.of(List.of(1))).build())
+                .build()
+                .start()) {
+            listAcls(cluster, rules);
+            Clients.send(cluster, "moved", List.of("a".repeat(100_000)));
+            reassign(cluster, files);
+            assertEquals(1, Clients.stored(cluster.client(), "moved").size());
+        }
+    }
+
+    private static void listAcls(TidemarkCluster cluster, Path rules) {
+        String listed = run(cluster, AclCommand::main, "--list --topic invoices-eu --resource-pattern-type match", 0);
+        assertTrue(
+                listed.contains(
+                        "name=invoices-, patternType=PREFIXED)`: (principal=User:billing, host=*, operation=READ"),
+                listed);
+        String added = run(cluster, AclCommand::main, "--add --allow-principal User:jo --operation Read --topic t", 1);
+        assertTrue(added.contains("authorizer.rules.file=" + rules), added);
+    }
+
+    private static void reassign(TidemarkCluster cluster, Path files) throws IOException {
+        UnaryOperator<String> tool = arguments -> run(cluster, ReassignPartitionsCommand::main, arguments, 0);
+        Admin admin = cluster.client().admin();
+        admin.setReplicationThrottle(50_000_000);
+        Path topics = Files.writeString(files.resolve("topics"), "{\"topics\":[{\"topic\":\"moved\"}],\"version\":1}");
+        String generated = tool.apply("--generate --broker-list 2 --topics-to-move-json-file " + topics);
+        String plan = save(files.resolve("plan"), generated.substring(generated.indexOf("Proposed")));
+
+        String rollback = save(files.resolve("rollback"), tool.apply("--execute" + plan));
+        assertTrue(Files.readString(files.resolve("rollback"))
+                .contains(cluster.dataDirectory(1).toString()));
+        Clients.await("the move", () -> tool.apply("--verify" + plan).contains("moved-0 is completed"));
+        assertEquals(OptionalLong.of(50_000_000), admin.replicationThrottle());
+
+        assertTrue(tool.apply("--execute" + rollback).contains("Successfully started moving log directory"));
+        Clients.await("the rollback", () -> {
+            String status = tool.apply("--verify" + rollback);
+            return status.contains("moved-0 is completed") && status.contains("moved-0-1 completed successfully");
+        });
+        assertEquals(OptionalLong.of(50_000_000), admin.replicationThrottle());
+    }
+
+    /** Writes the JSON in a tool's output to a file, and returns the option that names it. */
+    private static String save(Path file, String output) throws IOException {
+        Files.writeString(file, output.substring(output.indexOf('{'), output.lastIndexOf('}') + 1));
+        return " --reassignment-json-file " + file;
+    }
+
     private static void expect(Consumer<String[]> tool, String arguments, String... parts) {
         String output = run(tool, arguments);
         for (String part : parts) {
@@ -71,20 +144,27 @@ class KafkaToolsIT {
         }
     }
 
-    /** Returns the tool's output with each run of white space as one space. */
     private static String run(Consumer<String[]> tool, String arguments) {
+        return run(CLUSTER, tool, arguments, 0);
+    }
+
+    /** Returns the tool's output with each run of white space as one space. */
+    private static String run(TidemarkCluster cluster, Consumer<String[]> tool, String arguments, int expectedCode) {
         PrintStream original = System.out;
+        PrintStream originalErrors = System.err;
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         AtomicInteger exitCode = new AtomicInteger();
         Exit.setExitProcedure((code, message) -> exitCode.accumulateAndGet(code, Math::max));
         System.setOut(new PrintStream(output, true, UTF_8));
+        System.setErr(System.out);
         try {
-            tool.accept((arguments + " --bootstrap-server " + CLUSTER.kafkaAddresses()).split(" ", -1));
+            tool.accept((arguments + " --bootstrap-server " + cluster.kafkaAddresses()).split(" ", -1));
         } finally {
             System.setOut(original);
+            System.setErr(originalErrors);
             Exit.resetExitProcedure();
         }
-        assertEquals(0, exitCode.get(), () -> arguments + ": " + output.toString(UTF_8));
+        assertEquals(expectedCode, exitCode.get(), () -> arguments + ": " + output.toString(UTF_8));
         return output.toString(UTF_8).replaceAll("\\s+", " ");
     }
 }
