@@ -158,12 +158,25 @@ public final class ProducerTable {
             return entry.count() == 0
                     && (epoch < entry.epoch || (epoch == entry.epoch && reaches(entry.rejectedSequence, baseSequence)));
         }
-        boolean isSuspect = (inheritedTimestamp != NONE_EVICTED && timestamp <= inheritedTimestamp)
-                || (timestamp <= evictedTimestamp && pool.mayHaveEvicted(producerId));
+        boolean isSuspect = mayBeEvicted(producerId, timestamp);
         if (isSuspect) {
             add(producerId, epoch, false).rejectedSequence = baseSequence;
         }
         return isSuspect;
+    }
+
+    /**
+     * Returns whether an {@linkplain Check#UNKNOWN_PRODUCER unknown producer} may continue with a batch of this maximum
+     * timestamp. It may not if the batch can be an evicted one, or follows one that was rejected for that reason.
+     */
+    public boolean mayResume(long producerId, short epoch, long timestamp) {
+        ProducerEntry entry = entries.get(producerId);
+        return entry == null ? !hasEvicted() || !mayBeEvicted(producerId, timestamp) : epoch > entry.epoch;
+    }
+
+    private boolean mayBeEvicted(long producerId, long timestamp) {
+        return (inheritedTimestamp != NONE_EVICTED && timestamp <= inheritedTimestamp)
+                || (timestamp <= evictedTimestamp && pool.mayHaveEvicted(producerId));
     }
 
     /**

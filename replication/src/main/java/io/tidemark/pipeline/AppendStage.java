@@ -20,6 +20,7 @@ import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.StoreRollback;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
+import io.tidemark.wire.KafkaAppend;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -210,7 +211,9 @@ final class AppendStage {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (partition.appendRole != PartitionRole.LEADER) {
             event.fail(ErrorCode.NOT_LEADER, null);
-        } else if (event.leaderEpoch != ANY_EPOCH && event.leaderEpoch < state.leaderEpoch()) {
+        } else if (event.leaderEpoch != ANY_EPOCH
+                && !KafkaAppend.isMarker(event.leaderEpoch)
+                && event.leaderEpoch < state.leaderEpoch()) {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (!lease.allows(event.acks, state)) {
             event.fail(ErrorCode.COORDINATION_LOST, null);
@@ -230,7 +233,8 @@ final class AppendStage {
         int baseSequence = batch.baseSequence();
         int records = batch.recordCount();
         ProducerTable.Check check = producers.check(producerId, producerEpoch, baseSequence, records);
-        if (producers.hasEvicted() && rejectIfEvicted(event, partition, check, rules)) {
+        if (producers.hasEvicted()
+                && ForgottenProducers.rejectIfEvicted(event, partition, batch, check, wallClock.time())) {
             return;
         }
         if (event.isConditional && check != ProducerTable.Check.DUPLICATE) {
@@ -246,7 +250,10 @@ final class AppendStage {
             batch.ensureValid();
         }
         switch (check) {
-            case APPEND -> {
+            case APPEND, UNKNOWN_PRODUCER -> {
+                if (check != ProducerTable.Check.APPEND && !ForgottenProducers.resume(event, partition, batch)) {
+                    return;
+                }
                 faults.touch(partition);
                 if (!store(event, partition, buffer, rules)) {
                     return;
@@ -278,34 +285,7 @@ final class AppendStage {
             case DUPLICATE_UNKNOWN -> event.fail(ErrorCode.DUPLICATE_SEQUENCE, null);
             case OUT_OF_ORDER -> event.fail(ErrorCode.OUT_OF_ORDER_SEQUENCE, null);
             case STALE_EPOCH -> event.fail(ErrorCode.STALE_PRODUCER_EPOCH, null);
-            case UNKNOWN_PRODUCER -> event.fail(ErrorCode.UNKNOWN_PRODUCER, null);
         }
-    }
-
-    /** Rejects a batch that only an evicted entry of the producer table could have shown to be a duplicate. */
-    private boolean rejectIfEvicted(
-            ReplicationEvent event, LanePartition partition, ProducerTable.Check check, TopicRules rules) {
-        boolean isUnverified = event.isConditional
-                ? event.expectedOffset == AppendConditions.NONE
-                : check == ProducerTable.Check.APPEND && batch.baseSequence() == 0;
-        if (!isUnverified) {
-            return false;
-        }
-        // An earlier attempt may have been stored with the leader's time, which can be behind the producer's.
-        boolean isStoredAsSent =
-                !rules.usesAppendTime() && (!rules.replacesFarTimestamps() || batch.maxTimestamp() <= wallClock.time());
-        long timestamp = isStoredAsSent ? batch.maxTimestamp() : Long.MIN_VALUE;
-        ProducerTable producers = partition.handle.producers();
-        if (!producers.rejectIfEvicted(batch.producerId(), batch.producerEpoch(), batch.baseSequence(), timestamp)) {
-            return false;
-        }
-        batch.ensureValid();
-        event.fail(
-                ErrorCode.UNKNOWN_PRODUCER,
-                "the batch may be a duplicate, because producers were evicted: partition=" + partition.log.partition()
-                        + ", producerId=" + batch.producerId()
-                        + "; reuse producers, or raise memory.bytes on the brokers");
-        return true;
     }
 
     /** Appends the batch and sets the event's base offset, or fails the event and returns false. */

@@ -10,6 +10,7 @@ import io.tidemark.transport.Frame;
 import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.KafkaAppend;
 import io.tidemark.wire.RecordError;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import java.util.Objects;
@@ -33,6 +34,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
     private static final int MAGIC_INDEX = 16;
     private static final int MAGIC = 2;
     private static final int STORAGE_ERROR_SINCE = 4;
+    private static final int KAFKA_JS_VERSION_MAX = 7;
 
     /** Per reply, because a small compressed batch can hold many invalid records. */
     private static final int RECORD_ERRORS_MAX = 4096;
@@ -44,11 +46,13 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
             "Tidemark does not support transactions; remove transactional.id");
 
     private final BrokerView broker;
+    private final ProducerRetries retries;
     private final UnsafeBuffer bytes = new UnsafeBuffer();
     private final RecordBatch batch = new RecordBatch();
 
     ProduceHandler(BrokerView broker) {
         this.broker = broker;
+        this.retries = new ProducerRetries(broker::nowNs);
     }
 
     @Override
@@ -120,6 +124,17 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
         }
     }
 
+    /**
+     * Returns whether the request comes from a client that sends one at a time and must not be asked for a retry. After
+     * an error in one partition, KafkaJS reuses the sequence numbers of the others for different records. Java clients
+     * since 2.4 use a later version, and librdkafka has one partition in a request.
+     */
+    private static boolean isUnpipelined(ProduceRequestData request, KafkaCall call) {
+        return call.version() <= KAFKA_JS_VERSION_MAX
+                && (request.topicData().size() > 1
+                        || request.topicData().iterator().next().partitionData().size() > 1);
+    }
+
     private static Errors error(ErrorCode code, short version) {
         return switch (code) {
             case INVALID_REQUEST -> Errors.INVALID_RECORD;
@@ -147,13 +162,16 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
         }
     }
 
-    /** One batch in flight. */
+    /** One batch in flight. Created while {@link #batch} wraps it. */
     private final class Append {
         private final PartitionId id;
         private final KafkaCall call;
         private final PartitionProduceResponse result;
         private final GatheredReply gathered;
         private final RecordErrors recordErrors;
+        private final long producerId = batch.producerId();
+        private final short producerEpoch = batch.producerEpoch();
+        private final int sequence = batch.baseSequence();
 
         Append(
                 PartitionId id,
@@ -170,12 +188,13 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
 
         void send(ProduceRequestData request) {
             gathered.add();
+            boolean isOldest = retries.onBatch(id, producerId, producerEpoch, sequence) || isUnpipelined(request, call);
             broker.writer()
                     .produceRequest()
                     .topicIdHigh(id.topicId().getMostSignificantBits())
                     .topicIdLow(id.topicId().getLeastSignificantBits())
                     .partition(id.partition())
-                    .leaderEpoch(UNSET)
+                    .leaderEpoch(isOldest ? KafkaAppend.OLDEST_BATCH : KafkaAppend.ANY_BATCH)
                     .acks((byte) request.acks())
                     .timeoutMs(timeoutMs(request));
             int lane = broker.laneOf(id.topicId(), id.partition());
@@ -209,8 +228,12 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
             if (code != ErrorCode.NONE) {
                 result.setErrorCode(error(code, call.version()).code()).setErrorMessage(reply.message());
                 recordErrors.add(frame, result);
-            } else if (frame.payloadLength() == Long.BYTES) {
-                result.setLogAppendTimeMs(frame.buffer().getLong(frame.payloadIndex(), FrameDescriptor.BYTE_ORDER));
+                retries.onRejected(id, producerId, producerEpoch, sequence);
+            } else {
+                retries.onStored(id, producerId, producerEpoch);
+                if (frame.payloadLength() == Long.BYTES) {
+                    result.setLogAppendTimeMs(frame.buffer().getLong(frame.payloadIndex(), FrameDescriptor.BYTE_ORDER));
+                }
             }
             if (code == ErrorCode.UNKNOWN_PRODUCER) {
                 // The Java producer repeats the batch until a reply has the log start, and then starts a new epoch.

@@ -21,6 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.TimestampType;
+import io.tidemark.partition.ProducerTable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -175,9 +176,7 @@ class ProduceTest {
     @Test
     void sequenceErrorsNeverLookLikeSuccess() {
         create(1);
-        var unknown = send(socket, produce(topic, idempotent(0, 1, "x")));
-        assertError(Errors.UNKNOWN_PRODUCER_ID, unknown.errorCode());
-        assertEquals(0, unknown.logStartOffset());
+        expect(Errors.NOT_ENOUGH_REPLICAS, idempotent(0, 1, "x"));
         for (int sequence = 0; sequence < 7; sequence++) {
             expect(Errors.NONE, idempotent(0, sequence, "x"));
         }
@@ -186,6 +185,56 @@ class ProduceTest {
         expect(Errors.NONE, idempotent(1, 0, "x"));
         expect(Errors.INVALID_PRODUCER_EPOCH, idempotent(0, 7, "x"));
         assertEquals(8, listOffset(socket, topic, -1, 6).offset());
+    }
+
+    @Test
+    void aForgottenProducerContinuesAtItsOldestBatch() {
+        create(1);
+        // The batch with the sequence 40 is still in flight to the previous leader.
+        expect(Errors.NOT_ENOUGH_REPLICAS, idempotent(0, 41, "b"));
+        expect(Errors.NOT_ENOUGH_REPLICAS, idempotent(0, 42, "c"));
+        // A rejection of the oldest batch holds back those behind it.
+        MemoryRecords corrupt = idempotent(0, 40, "a");
+        corrupt.buffer().putInt(17, 0);
+        expect(Errors.CORRUPT_MESSAGE, corrupt);
+        expect(Errors.NOT_ENOUGH_REPLICAS, idempotent(0, 41, "b"));
+        for (int round = 0; round < 2; round++) {
+            expect(Errors.NONE, idempotent(0, 40, "a"));
+            expect(Errors.NONE, idempotent(0, 41, "b"));
+            expect(Errors.NONE, idempotent(0, 42, "c"));
+        }
+        assertEquals(List.of("a", "b", "c"), values(send(socket, fetch(topic, 0))));
+    }
+
+    @Test
+    void aForgottenKafkaJsProducerGetsNoErrorForAPartOfItsRequest() {
+        create(2);
+        var request = produce(topic, idempotent(0, 0, "new"), idempotent(0, 9, "forgotten"));
+        for (var partition : partitions(socket.call(request, 7, ProduceResponseData.class))) {
+            assertError(Errors.NONE, partition.errorCode());
+        }
+    }
+
+    @Test
+    void anEvictedProducerContinuesOnlyWithABatchThatCannotBeStoredAlready() {
+        create(1);
+        long time = System.currentTimeMillis() - 1000;
+        for (int id = 0; id <= ProducerTable.PRODUCERS_MAX; id++) {
+            socket.sendOneWay(produce(topic, stamped(id, 0, time)).setAcks((short) 0), 9);
+        }
+        expect(Errors.NOT_ENOUGH_REPLICAS, stamped(1, 1, time + 1));
+        expect(Errors.NONE, stamped(1, 1, time + 1));
+        for (int sequence : new int[] {1, 1, 0}) {
+            var unknown = send(socket, produce(topic, stamped(2, sequence, time)));
+            assertError(Errors.UNKNOWN_PRODUCER_ID, unknown.errorCode());
+            assertEquals(0, unknown.logStartOffset());
+        }
+        expect(Errors.UNKNOWN_PRODUCER_ID, stamped(2, 1, time + 1));
+    }
+
+    private static MemoryRecords stamped(long producerId, int sequence, long time) {
+        return MemoryRecords.withIdempotentRecords(
+                Compression.NONE, producerId, (short) 0, sequence, new SimpleRecord(time, new byte[1]));
     }
 
     private void expect(Errors error, MemoryRecords batch) {
