@@ -134,6 +134,7 @@ final class BrokerLifecycle {
                     limits,
                     security,
                     proxies,
+                    monitor::state,
                     conductor::image,
                     metrics()::replicaSizes,
                     nanoClock));

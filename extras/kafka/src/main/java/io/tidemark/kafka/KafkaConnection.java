@@ -93,7 +93,10 @@ final class KafkaConnection implements ConnectionHandler {
             ByteBuffer request = RequestReader.bytesOf(frame);
             memory.keep(socket.takeReservation());
             recheckMs = 1;
-            if (!socket.isOpen()) {
+            if (listener.isReplaced()) {
+                // Even a reply to ApiVersions would reset a Java client's backoff, and it would never ask elsewhere.
+                close();
+            } else if (!socket.isOpen()) {
                 dispatchAfterClose(takeWaiting());
                 dispatchAfterClose(request);
             } else if (mayDispatch(request)) {

@@ -45,6 +45,7 @@ final class KafkaListener implements ProtocolListener {
     private volatile @Nullable Thread parkedThread;
     private @Nullable BrokerView broker;
     private @Nullable ApiRegistry apis;
+    private @Nullable ReplacementDetector replacement;
     private boolean isServing;
     private boolean hasParked;
 
@@ -64,6 +65,8 @@ final class KafkaListener implements ProtocolListener {
             transport = opened;
             Endpoint advertised = bind(opened);
             broker = new BrokerView(context, advertised, new PeerLinks(opened, timers, context.image()));
+            replacement =
+                    new ReplacementDetector(context, opened, timers, () -> connections.forEach(KafkaConnection::close));
             endpoint.complete(advertised);
         } catch (RuntimeException | Error e) {
             endpoint.completeExceptionally(e);
@@ -218,6 +221,11 @@ final class KafkaListener implements ProtocolListener {
 
     boolean isServing() {
         return isServing;
+    }
+
+    /** Returns whether this broker is fenced while the cluster continues without it. */
+    boolean isReplaced() {
+        return replacement != null && replacement.isReplaced();
     }
 
     RequestReader newReader(ByteBuffer request) {

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.agrona.CloseHelper;
 
 /** Brokers 1 to N in this JVM, with two lanes and a Kafka port each. Broker 1 is the first controller. */
@@ -105,6 +106,21 @@ final class KafkaFixture implements AutoCloseable {
         } catch (IOException taken) {
             // The new owner is unlikely to be a Kafka listener.
         }
+    }
+
+    /** Cuts brokers off from the coordination store, and waits until their sessions have expired. */
+    void fence(int... ids) {
+        IntStream.of(ids).forEach(id -> store.faults().disconnect(coordinations.get(id - 1)));
+        await(
+                "fencing",
+                () -> IntStream.of(ids).noneMatch(id -> broker(id).state().isRunning()));
+    }
+
+    void heal(int... ids) {
+        IntStream.of(ids).forEach(id -> store.faults().heal(coordinations.get(id - 1)));
+        await(
+                "the registrations",
+                () -> IntStream.of(ids).allMatch(id -> broker(id).state().isRunning()));
     }
 
     Broker broker(int id) {

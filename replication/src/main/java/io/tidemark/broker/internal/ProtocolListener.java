@@ -1,6 +1,7 @@
 package io.tidemark.broker.internal;
 
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerState;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.Endpoint;
 import io.tidemark.partition.PartitionId;
@@ -29,6 +30,7 @@ public interface ProtocolListener extends Agent {
             InboundLimits limits,
             BrokerSecurity security,
             List<? extends LocalLane> lanes,
+            Supplier<BrokerState> state,
             Supplier<ClusterImage> image,
             Supplier<Map<PartitionId, Long>> replicaSizes,
             NanoClock clock) {}
