@@ -57,8 +57,11 @@ class TopicRecordRulesTest {
 
     @BeforeAll
     static void start(@TempDir Path root) {
-        cluster = KafkaFixture.start(root, 2, config -> config.batchBytesMax(64 << 10)
-                .timestamps(time -> time.withDifferenceMax(Duration.ofDays(1))));
+        cluster = KafkaFixture.start(
+                root,
+                2,
+                config ->
+                        config.batchBytesMax(64 << 10).timestamps(time -> time.withDifferenceMax(Duration.ofDays(1))));
     }
 
     @AfterAll
@@ -137,7 +140,9 @@ class TopicRecordRulesTest {
             assertEquals(-1, listOffset(socket, topic, remote, 11).offset());
         }
         for (long unknown : new long[] {-6, -7, Long.MIN_VALUE}) {
-            assertError(Errors.UNSUPPORTED_VERSION, listOffset(socket, topic, unknown, 10).errorCode());
+            assertError(
+                    Errors.UNSUPPORTED_VERSION,
+                    listOffset(socket, topic, unknown, 10).errorCode());
         }
     }
 
@@ -233,7 +238,8 @@ class TopicRecordRulesTest {
             KafkaFixture.await("the higher limit", () -> write(batch(large)).errorCode() == 0);
             assertEquals(1, producer.send(topic, null, value).join().offset());
             var conditional = List.of(new ProducerRecord(topic, null, value));
-            producer.appendIf(topic, 0, AppendCondition.atOffset(2), conditional).join();
+            producer.appendIf(topic, 0, AppendCondition.atOffset(2), conditional)
+                    .join();
         }
 
         alter("max.message.bytes", "100");
@@ -249,11 +255,13 @@ class TopicRecordRulesTest {
         var lingering = ProducerConfig.builder().linger(KafkaFixture.WAIT).build();
         try (var producer = cluster.client().producer(lingering)) {
             // This batch is filled before the producer can know the limit.
-            var sends = IntStream.range(0, 50).mapToObj(i -> producer.send(topic, null, value)).toList();
+            var sends = IntStream.range(0, 50)
+                    .mapToObj(i -> producer.send(topic, null, value))
+                    .toList();
             alter("max.message.bytes", "1000");
-            KafkaFixture.await("the limit", () -> write(batch("x".repeat(70_000)))
-                    .errorMessage()
-                    .contains("max.message.bytes=1000"));
+            KafkaFixture.await(
+                    "the limit",
+                    () -> write(batch("x".repeat(70_000))).errorMessage().contains("max.message.bytes=1000"));
             producer.flush();
             assertEquals(49, sends.get(49).join().offset());
 
@@ -275,7 +283,8 @@ class TopicRecordRulesTest {
         // The Java producer splits a rejected batch.
         try (var producer = producer(cluster, "linger.ms", 10_000, "batch.size", 4000)) {
             var record = new org.apache.kafka.clients.producer.ProducerRecord<String, String>(topic, "x".repeat(100));
-            var sends = IntStream.range(0, 12).mapToObj(i -> producer.send(record)).toList();
+            var sends =
+                    IntStream.range(0, 12).mapToObj(i -> producer.send(record)).toList();
             producer.flush();
             assertEquals(111, sends.get(11).get().offset());
         }
