@@ -92,6 +92,19 @@ class GroupCoordinationTest {
     }
 
     @Test
+    void shouldCompleteTheFirstJoinOnlyAfterTheInitialDelay() {
+        Duration delay = Duration.ofMillis(300);
+        cluster.close(1);
+        cluster.start(1, config -> config.groupInitialRebalanceDelay(delay));
+        String id = ask(join("")).memberId();
+
+        long startNs = System.nanoTime();
+        assertEquals(1, ok(join(id)).group().generation());
+        // The coordinator counts whole milliseconds.
+        assertTrue(System.nanoTime() - startNs >= delay.minusMillis(1).toNanos());
+    }
+
+    @Test
     void shouldSplitALargeCommitAndLoadItInSlicesAfterARestart() {
         ok(new GroupRequest.Commit("g", Membership.NONE, offsets(20_000)));
         cluster.close(1);
