@@ -20,6 +20,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Serves JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
 final class MembershipHandler {
     private static final int FIRST_JOIN_WITH_REQUIRED_ID = 4;
+    private static final int FIRST_JOIN_WITH_SKIPPED_ASSIGNMENT = 9;
     private static final int FIRST_LEAVE_WITH_MEMBERS = 3;
 
     private final GroupRouter router;
@@ -47,13 +48,13 @@ final class MembershipHandler {
             if (reply.code() == ErrorCode.MEMBER_ID_REQUIRED && call.version() < FIRST_JOIN_WITH_REQUIRED_ID) {
                 join(request.setMemberId(reply.memberId()), call);
             } else {
-                call.reply(
-                        joined(reply).setMemberId(reply.memberId().isEmpty() ? request.memberId() : reply.memberId()));
+                call.reply(joined(reply, call.version())
+                        .setMemberId(reply.memberId().isEmpty() ? request.memberId() : reply.memberId()));
             }
         });
     }
 
-    private static JoinGroupResponseData joined(GroupReply reply) {
+    private static JoinGroupResponseData joined(GroupReply reply, short version) {
         JoinGroupResponseData response = new JoinGroupResponseData()
                 .setErrorCode(KafkaErrors.ofGroup(rebalanceCode(reply)).code());
         if (reply.code() == ErrorCode.NONE) {
@@ -62,6 +63,13 @@ final class MembershipHandler {
                     .setProtocolType(group.protocolType())
                     .setProtocolName(group.protocol())
                     .setLeader(group.leaderId());
+            if (!reply.members().isEmpty() && !reply.memberId().equals(group.leaderId())) {
+                // A static leader has restarted. An older client would assign if it knew that it leads.
+                if (version < FIRST_JOIN_WITH_SKIPPED_ASSIGNMENT) {
+                    return response;
+                }
+                response.setLeader(reply.memberId()).setSkipAssignment(true);
+            }
             for (GroupReply.Member member : reply.members()) {
                 response.members()
                         .add(new JoinGroupResponseMember()

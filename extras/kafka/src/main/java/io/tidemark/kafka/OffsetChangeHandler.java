@@ -8,11 +8,16 @@ import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupRequest;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -91,15 +96,37 @@ final class OffsetChangeHandler {
                     });
             response.topics().add(result);
         }
-        router.send(
-                call,
-                new GroupRequest.DeleteOffsets(request.groupId(), selection.offsets()),
-                reply -> call.reply(
-                        reply.code() == ErrorCode.NONE
-                                ? response
-                                : new OffsetDeleteResponseData()
-                                        .setErrorCode(KafkaErrors.ofGroup(reply.code())
-                                                .code())));
+        deleteUnread(new GroupRequest.DeleteOffsets(request.groupId(), selection.offsets()), response, call);
+    }
+
+    /** Repeats a rejected request without the topics that the group reads. */
+    private void deleteUnread(GroupRequest.DeleteOffsets delete, OffsetDeleteResponseData response, KafkaCall call) {
+        router.send(call, delete, reply -> {
+            if (reply.code() == ErrorCode.NONE) {
+                call.reply(response);
+            } else if (reply.offsets().isEmpty()) {
+                call.reply(new OffsetDeleteResponseData()
+                        .setErrorCode(KafkaErrors.ofGroup(reply.code()).code()));
+            } else {
+                Set<UUID> readIds =
+                        reply.offsets().stream().map(GroupOffset::topicId).collect(Collectors.toSet());
+                Set<String> readNames = new HashSet<>();
+                List<GroupOffset> rest = new ArrayList<>();
+                for (GroupOffset at : delete.offsets()) {
+                    if (readIds.contains(at.topicId())) {
+                        readNames.add(at.topic());
+                    } else {
+                        rest.add(at);
+                    }
+                }
+                response.topics().stream()
+                        .filter(topic -> readNames.contains(topic.name()))
+                        .flatMap(topic -> topic.partitions().stream())
+                        .filter(at -> at.errorCode() == Errors.NONE.code())
+                        .forEach(at -> at.setErrorCode(Errors.GROUP_SUBSCRIBED_TO_TOPIC.code()));
+                deleteUnread(new GroupRequest.DeleteOffsets(delete.group(), rest), response, call);
+            }
+        });
     }
 
     /** The acceptable offsets of a request. */

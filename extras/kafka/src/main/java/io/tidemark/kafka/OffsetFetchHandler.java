@@ -6,6 +6,7 @@ import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupRequest;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -14,16 +15,50 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Serves OffsetFetch. A consumer that gets "no offset" resets its position, so an unknown offset is an error. */
 final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
+    private static final int FIRST_WITH_SEVERAL_GROUPS = 8;
+
+    /** The heap that an offset needs until the reply is encoded, besides its metadata. */
+    private static final int OFFSET_BYTES = 200;
+
+    /** Once a request holds this much, its remaining groups get an error after which clients ask for them again. */
+    private static final int HELD_BYTES_MAX = 4 << 20;
+
+    private static final GroupOffset NO_OFFSET = new GroupOffset("", new UUID(0, 0), -1, -1, -1, "");
+
+    /** The partitions that a request wants of a group. Duplicates are merged, or they would multiply the reply. */
+    private static final class Query {
+        private final String group;
+        private final Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
+        private boolean wantsAll;
+
+        Query(String group) {
+            this.group = group;
+        }
+
+        void add(String topic, List<Integer> partitions) {
+            wanted.computeIfAbsent(topic, name -> new LinkedHashSet<>()).addAll(partitions);
+        }
+    }
+
+    private record GroupResult(String group, Errors error, List<TopicResult> topics) {}
+
+    private record TopicResult(String name, Set<Integer> partitions, Map<Integer, GroupOffset> found, Errors error) {}
+
     private final BrokerView broker;
     private final GroupRouter router;
 
@@ -34,20 +69,56 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
 
     @Override
     public void handle(OffsetFetchRequestData request, KafkaCall call) {
-        // Duplicates would multiply the size of the reply.
-        Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
-        if (request.topics() != null) {
-            request.topics()
-                    .forEach(topic -> wanted.computeIfAbsent(topic.name(), name -> new LinkedHashSet<>())
-                            .addAll(topic.partitionIndexes()));
+        long heldBytesMax = call.heapBytes() + HELD_BYTES_MAX;
+        if (call.version() < FIRST_WITH_SEVERAL_GROUPS) {
+            Query query = new Query(request.groupId());
+            query.wantsAll = request.topics() == null;
+            if (!query.wantsAll) {
+                request.topics().forEach(topic -> query.add(topic.name(), topic.partitionIndexes()));
+            }
+            fetch(query, call, heldBytesMax, result -> call.reply(singleGroup(query, result)));
+            return;
         }
-        router.send(call, new GroupRequest.FetchOffsets(request.groupId()), reply -> {
-            if (reply.code() != ErrorCode.NONE) {
-                call.reply(failure(wanted, groupError(reply.code())));
-            } else if (request.topics() == null) {
-                call.reply(all(reply.offsets()));
+        Map<String, Query> queries = new LinkedHashMap<>();
+        for (OffsetFetchRequestGroup group : request.groups()) {
+            Query query = queries.computeIfAbsent(group.groupId(), Query::new);
+            if (group.topics() == null) {
+                query.wantsAll = true;
             } else {
-                replyWhenCurrent(wanted, relevant(wanted, reply.offsets()), call);
+                group.topics().forEach(topic -> query.add(topic.name(), topic.partitionIndexes()));
+            }
+        }
+        ItemSteps.<Query, GroupResult>run(
+                queries.values(),
+                (query, done) -> fetch(query, call, heldBytesMax, done),
+                results -> call.reply(new OffsetFetchResponseData()
+                        .setGroups(results.stream()
+                                .map(OffsetFetchHandler::oneOfSeveral)
+                                .toList())));
+    }
+
+    private void fetch(Query query, KafkaCall call, long heldBytesMax, Consumer<GroupResult> done) {
+        if (call.heapBytes() > heldBytesMax) {
+            done.accept(failure(query, Errors.COORDINATOR_LOAD_IN_PROGRESS));
+            return;
+        }
+        router.send(call, new GroupRequest.FetchOffsets(query.group), reply -> {
+            if (reply.code() != ErrorCode.NONE) {
+                done.accept(failure(query, groupError(reply.code())));
+            } else if (call.heapBytes() > heldBytesMax) {
+                done.accept(failure(query, Errors.COORDINATOR_LOAD_IN_PROGRESS));
+            } else {
+                List<GroupOffset> offsets = query.wantsAll ? reply.offsets() : relevant(query.wanted, reply.offsets());
+                call.retain(offsets.stream()
+                        .mapToLong(at -> OFFSET_BYTES
+                                + at.topic().length()
+                                + 2L * at.metadata().length())
+                        .sum());
+                if (query.wantsAll) {
+                    done.accept(new GroupResult(query.group, Errors.NONE, all(offsets)));
+                } else {
+                    selectWhenCurrent(query, offsets, call, done);
+                }
             }
         });
     }
@@ -69,9 +140,9 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
     }
 
     /** An offset with an unknown topic id is of a deleted topic, or of one that this broker has yet to learn of. */
-    private void replyWhenCurrent(Map<String, Set<Integer>> wanted, List<GroupOffset> offsets, KafkaCall call) {
+    private void selectWhenCurrent(Query query, List<GroupOffset> offsets, KafkaCall call, Consumer<GroupResult> done) {
         Map<String, Set<UUID>> idsByName = offsets.stream()
-                .filter(at -> wanted.containsKey(at.topic()))
+                .filter(at -> query.wanted.containsKey(at.topic()))
                 .collect(Collectors.groupingBy(
                         GroupOffset::topic, Collectors.mapping(GroupOffset::topicId, Collectors.toSet())));
         Predicate<ClusterImage> knowsAll = image -> idsByName.values().stream()
@@ -79,38 +150,38 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
         ImageWait.until(broker, call, knowsAll, () -> {
             ClusterImage image = broker.image();
             boolean isInDoubt = image.controllerBroker() == ClusterImage.NO_CONTROLLER && !knowsAll.test(image);
-            call.reply(
+            done.accept(
                     isInDoubt
-                            ? failure(wanted, Errors.COORDINATOR_LOAD_IN_PROGRESS)
-                            : selected(wanted, offsets, image, call.session()));
+                            ? failure(query, Errors.COORDINATOR_LOAD_IN_PROGRESS)
+                            : new GroupResult(
+                                    query.group, Errors.NONE, selected(query.wanted, offsets, image, call.session())));
         });
     }
 
-    private static OffsetFetchResponseData selected(
+    private static List<TopicResult> selected(
             Map<String, Set<Integer>> wanted, List<GroupOffset> offsets, ClusterImage image, ClientSession session) {
         Map<String, Map<Integer, GroupOffset>> current = current(offsets, image);
         Set<GroupOffset> stored = new HashSet<>(offsets);
-        OffsetFetchResponseData response = new OffsetFetchResponseData();
+        List<TopicResult> topics = new ArrayList<>();
         wanted.forEach((name, partitions) -> {
             // The rules may have changed since the coordinator hid a topic.
             boolean isDenied = session.check(Right.DESCRIBE, ResourceType.TOPIC, name) != null
                     || image.topic(name)
                             .filter(topic -> stored.contains(GroupOffset.hidden(topic.topicId())))
                             .isPresent();
-            response.topics()
-                    .add(
-                            isDenied
-                                    ? topic(name, partitions, Map.of(), Errors.TOPIC_AUTHORIZATION_FAILED)
-                                    : topic(name, partitions, current.getOrDefault(name, Map.of()), Errors.NONE));
+            topics.add(
+                    isDenied
+                            ? new TopicResult(name, partitions, Map.of(), Errors.TOPIC_AUTHORIZATION_FAILED)
+                            : new TopicResult(name, partitions, current.getOrDefault(name, Map.of()), Errors.NONE));
         });
-        return response;
+        return topics;
     }
 
-    private OffsetFetchResponseData all(List<GroupOffset> offsets) {
-        OffsetFetchResponseData response = new OffsetFetchResponseData();
+    private List<TopicResult> all(List<GroupOffset> offsets) {
+        List<TopicResult> topics = new ArrayList<>();
         current(offsets, broker.image())
-                .forEach((name, found) -> response.topics().add(topic(name, found.keySet(), found, Errors.NONE)));
-        return response;
+                .forEach((name, found) -> topics.add(new TopicResult(name, found.keySet(), found, Errors.NONE)));
+        return topics;
     }
 
     /** Indexes the offsets by topic name and partition, without those of deleted or hidden topics. */
@@ -126,29 +197,53 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
         return current;
     }
 
-    /** Repeats the error for each partition, because version 1 has no other field for it. */
-    private static OffsetFetchResponseData failure(Map<String, Set<Integer>> wanted, Errors error) {
-        OffsetFetchResponseData response = new OffsetFetchResponseData().setErrorCode(error.code());
-        wanted.forEach((name, partitions) -> response.topics().add(topic(name, partitions, Map.of(), error)));
+    private static GroupResult failure(Query query, Errors error) {
+        return new GroupResult(query.group, error, List.of());
+    }
+
+    private static OffsetFetchResponseData singleGroup(Query query, GroupResult result) {
+        List<TopicResult> topics = new ArrayList<>(result.topics);
+        if (result.error != Errors.NONE) {
+            // Version 1 has no other field for the error.
+            query.wanted.forEach(
+                    (name, partitions) -> topics.add(new TopicResult(name, partitions, Map.of(), result.error)));
+        }
+        OffsetFetchResponseData response = new OffsetFetchResponseData().setErrorCode(result.error.code());
+        for (TopicResult topic : topics) {
+            OffsetFetchResponseTopic out = new OffsetFetchResponseTopic().setName(topic.name);
+            response.topics().add(out);
+            for (int partition : topic.partitions) {
+                GroupOffset at = topic.found.getOrDefault(partition, NO_OFFSET);
+                out.partitions()
+                        .add(new OffsetFetchResponsePartition()
+                                .setPartitionIndex(partition)
+                                .setCommittedOffset(at.offset())
+                                .setCommittedLeaderEpoch(at.leaderEpoch())
+                                .setMetadata(at.metadata())
+                                .setErrorCode(topic.error.code()));
+            }
+        }
         return response;
     }
 
-    private static OffsetFetchResponseTopic topic(
-            String name, Set<Integer> partitions, Map<Integer, GroupOffset> found, Errors error) {
-        OffsetFetchResponseTopic topic = new OffsetFetchResponseTopic().setName(name);
-        for (int partition : partitions) {
-            OffsetFetchResponsePartition result = new OffsetFetchResponsePartition()
-                    .setPartitionIndex(partition)
-                    .setCommittedOffset(-1)
-                    .setErrorCode(error.code());
-            GroupOffset at = found.get(partition);
-            if (at != null) {
-                result.setCommittedOffset(at.offset())
-                        .setCommittedLeaderEpoch(at.leaderEpoch())
-                        .setMetadata(at.metadata());
+    /** Kafka has separate classes for the same fields from version 8. */
+    private static OffsetFetchResponseGroup oneOfSeveral(GroupResult result) {
+        OffsetFetchResponseGroup group =
+                new OffsetFetchResponseGroup().setGroupId(result.group).setErrorCode(result.error.code());
+        for (TopicResult topic : result.topics) {
+            OffsetFetchResponseTopics out = new OffsetFetchResponseTopics().setName(topic.name);
+            group.topics().add(out);
+            for (int partition : topic.partitions) {
+                GroupOffset at = topic.found.getOrDefault(partition, NO_OFFSET);
+                out.partitions()
+                        .add(new OffsetFetchResponsePartitions()
+                                .setPartitionIndex(partition)
+                                .setCommittedOffset(at.offset())
+                                .setCommittedLeaderEpoch(at.leaderEpoch())
+                                .setMetadata(at.metadata())
+                                .setErrorCode(topic.error.code()));
             }
-            topic.partitions().add(result);
         }
-        return topic;
+        return group;
     }
 }

@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
@@ -29,6 +30,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
@@ -43,6 +45,9 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -139,6 +144,24 @@ class AccessReportsTest {
                     bits(CREATE, DESCRIBE, DESCRIBE_CONFIGS, IDEMPOTENT_WRITE), reply.clusterAuthorizedOperations());
             assertEquals(Integer.MIN_VALUE, reply.topics().find("orders").topicAuthorizedOperations());
         }
+    }
+
+    @Test
+    void shouldCheckRightsForEachGroupOfARequest() throws Exception {
+        apply("ANONYMOUS describe group open");
+        var spec = new ListConsumerGroupOffsetsSpec();
+        var offsets = admin.listConsumerGroupOffsets(Map.of("open", spec, "closed", spec));
+        assertEquals(Map.of(), offsets.partitionsToOffsetAndMetadata("open").get());
+        AdminAssertions.assertFails(Errors.GROUP_AUTHORIZATION_FAILED, offsets.partitionsToOffsetAndMetadata("closed"));
+
+        var fetch = new OffsetFetchRequestData();
+        fetch.groups().add(new OffsetFetchRequestGroup().setGroupId("closed"));
+        fetch.groups().add(new OffsetFetchRequestGroup().setGroupId("open"));
+        assertEquals(
+                List.of(Errors.GROUP_AUTHORIZATION_FAILED, Errors.NONE),
+                socket.call(fetch, 8, OffsetFetchResponseData.class).groups().stream()
+                        .map(each -> Errors.forCode(each.errorCode()))
+                        .toList());
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.tidemark.wire.GroupsTopic;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.MemberToRemove;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
@@ -39,6 +41,14 @@ import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -224,6 +234,115 @@ class ConsumerGroupsTest {
     }
 
     @Test
+    void aRestartedStaticLeaderGetsPartitionsThatWereAddedWhileItWasDown() throws Exception {
+        admin.createTopics(List.of(new NewTopic("growing", 1, (short) 1))).all().get();
+        for (int count = 1; count <= 2; count++) {
+            int expected = count;
+            try (var consumer = member(cluster, "growing", "group.instance.id", "a")) {
+                consumer.subscribe(List.of("growing"));
+                await(
+                        "all partitions",
+                        () -> consumer.poll(POLL).isEmpty()
+                                && consumer.assignment().size() == expected);
+            }
+            admin.createPartitions(Map.of("growing", NewPartitions.increaseTo(count + 1)))
+                    .all()
+                    .get();
+        }
+    }
+
+    @Test
+    void aRestartedStaticLeaderLearnsThatItLeadsOnlyIfItCanSkipTheAssignment() {
+        var join = new JoinGroupRequestData()
+                .setGroupId("skipping")
+                .setGroupInstanceId("a")
+                .setSessionTimeoutMs(60_000)
+                .setProtocolType("other");
+        join.protocols().add(new JoinGroupRequestProtocol().setName("p"));
+        cluster.client().admin().listConsumerGroupOffsets("skipping");
+        try (KafkaSocket socket = cluster.connect(1)) {
+            var first = socket.call(join, 9, JoinGroupResponseData.class);
+            assertFalse(first.skipAssignment());
+            var sync = new SyncGroupRequestData()
+                    .setGroupId("skipping")
+                    .setMemberId(first.memberId())
+                    .setGenerationId(first.generationId());
+            assertEquals(0, socket.call(sync, 5, SyncGroupResponseData.class).errorCode());
+
+            var older = socket.call(join, 8, JoinGroupResponseData.class);
+            assertEquals(first.memberId(), older.leader());
+            assertEquals(List.of(), older.members());
+
+            var newer = socket.call(join, 9, JoinGroupResponseData.class);
+            assertTrue(newer.skipAssignment());
+            assertEquals(newer.memberId(), newer.leader());
+            assertEquals(newer.memberId(), newer.members().get(0).memberId());
+            assertEquals(first.generationId(), newer.generationId());
+        }
+    }
+
+    @Test
+    void aLiveGroupLosesOnlyOffsetsOfTopicsThatItDoesNotRead() throws Exception {
+        var unread = new TopicPartition("unread", 0);
+        admin.createTopics(List.of(new NewTopic("unread", 1, (short) 1))).all().get();
+        try (var consumer = member(cluster, "live")) {
+            awaitShares(consumer);
+            consumer.commitSync(Map.of(FIRST, new OffsetAndMetadata(0), unread, new OffsetAndMetadata(0)));
+            var deletion = admin.deleteConsumerGroupOffsets("live", Set.of(FIRST, SECOND, unread));
+            deletion.partitionResult(unread).get();
+            assertFails(Errors.GROUP_SUBSCRIBED_TO_TOPIC, deletion.partitionResult(FIRST));
+            assertFails(Errors.GROUP_SUBSCRIBED_TO_TOPIC, deletion.partitionResult(SECOND));
+            assertEquals(Set.of(FIRST), offsets("live").keySet());
+        }
+    }
+
+    @Test
+    void oneRequestFindsSeveralCoordinators() {
+        try (KafkaSocket socket = cluster.connect(1)) {
+            var find = new FindCoordinatorRequestData().setCoordinatorKeys(List.of("a", "b", "a"));
+            await(
+                    "two coordinators",
+                    () -> socket.call(find, 4, FindCoordinatorResponseData.class).coordinators().stream()
+                            .map(each -> each.key() + each.nodeId())
+                            .toList()
+                            .equals(List.of("a1", "b1")));
+            for (int version = 4; version <= 6; version++) {
+                var rejected = socket.call(find.setKeyType((byte) 1), version, FindCoordinatorResponseData.class);
+                assertTrue(rejected.coordinators().get(1).errorMessage().contains("does not support transactions"));
+            }
+            var none = socket.call(new FindCoordinatorRequestData(), 4, FindCoordinatorResponseData.class);
+            assertEquals(List.of(), none.coordinators());
+        }
+    }
+
+    @Test
+    void offsetsOfManyGroupsArriveInRepliesOfBoundedSize() throws Exception {
+        var offset = new OffsetAndMetadata(5, "x".repeat(4096));
+        var offsets = Map.of(FIRST, offset, SECOND, offset, new TopicPartition("t", 2), offset);
+        Map<String, ListConsumerGroupOffsetsSpec> specs = new HashMap<>();
+        var fetch = new OffsetFetchRequestData();
+        fetch.groups().add(new OffsetFetchRequestGroup().setGroupId(""));
+        for (int i = 0; i < 200; i++) {
+            admin.alterConsumerGroupOffsets("many" + i, offsets).all().get();
+            specs.put("many" + i, new ListConsumerGroupOffsetsSpec());
+            fetch.groups()
+                    .add(new OffsetFetchRequestGroup().setGroupId("many" + i).setTopics(null));
+        }
+        fetch.groups().add(fetch.groups().get(1));
+        try (KafkaSocket socket = cluster.connect(1)) {
+            var groups = socket.call(fetch, 8, OffsetFetchResponseData.class).groups();
+            assertEquals(201, groups.size());
+            assertEquals(Errors.INVALID_GROUP_ID.code(), groups.get(0).errorCode());
+            assertEquals(3, groups.get(1).topics().get(0).partitions().size());
+            assertEquals(
+                    Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), groups.get(200).errorCode());
+        }
+        var all = admin.listConsumerGroupOffsets(specs).all().get();
+        assertEquals(specs.keySet(), all.keySet());
+        all.values().forEach(each -> assertEquals(offsets, each));
+    }
+
+    @Test
     void onlyAnEmptyGroupCanBeResetOrDeleted() throws Exception {
         var reset = Map.of(FIRST, new OffsetAndMetadata(7, Optional.of(3), "é"), SECOND, new OffsetAndMetadata(8));
         try (var consumer = member(cluster, "managed")) {
@@ -233,9 +352,6 @@ class ConsumerGroupsTest {
             assertFails(
                     Errors.UNKNOWN_MEMBER_ID,
                     admin.alterConsumerGroupOffsets("managed", reset).all());
-            assertFails(
-                    Errors.NON_EMPTY_GROUP,
-                    admin.deleteConsumerGroupOffsets("managed", Set.of(FIRST)).all());
             assertFails(
                     Errors.NON_EMPTY_GROUP,
                     admin.deleteConsumerGroups(List.of("managed")).all());

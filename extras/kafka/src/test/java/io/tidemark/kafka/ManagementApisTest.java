@@ -75,9 +75,12 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -214,18 +217,28 @@ class ManagementApisTest {
         return new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(topic));
     }
 
-    private static OffsetFetchRequestData fetch() {
+    private static OffsetFetchRequestData fetch(int version) {
+        List<Integer> partitions = List.of(0, 1, 1);
+        if (version < 8) {
+            return new OffsetFetchRequestData()
+                    .setGroupId(group)
+                    .setTopics(
+                            List.of(new OffsetFetchRequestTopic().setName("t").setPartitionIndexes(partitions)));
+        }
+        var topic = new OffsetFetchRequestTopics().setName("t").setPartitionIndexes(partitions);
         return new OffsetFetchRequestData()
-                .setGroupId(group)
-                .setTopics(List.of(new OffsetFetchRequestTopic().setName("t").setPartitionIndexes(List.of(0, 1, 1))));
+                .setGroups(
+                        List.of(new OffsetFetchRequestGroup().setGroupId(group).setTopics(List.of(topic))));
     }
 
     private static List<Long> fetched(int version) {
-        return authorized(fetch(), version, OffsetFetchResponseData.class, GROUP_DESCRIBE, TOPIC_DESCRIBE)
-                .topics()
-                .get(0)
-                .partitions()
-                .stream()
+        var reply = authorized(fetch(version), version, OffsetFetchResponseData.class, GROUP_DESCRIBE, TOPIC_DESCRIBE);
+        if (version >= 8) {
+            return reply.groups().get(0).topics().get(0).partitions().stream()
+                    .map(OffsetFetchResponsePartitions::committedOffset)
+                    .toList();
+        }
+        return reply.topics().get(0).partitions().stream()
                 .map(OffsetFetchResponsePartition::committedOffset)
                 .toList();
     }
@@ -242,12 +255,16 @@ class ManagementApisTest {
     @Test
     void findCoordinator() {
         for (int version : versions(Api.FIND_COORDINATOR)) {
+            var find = new FindCoordinatorRequestData();
             var found = authorized(
-                    new FindCoordinatorRequestData().setKey(group),
+                    version < 4 ? find.setKey(group) : find.setCoordinatorKeys(List.of(group)),
                     version,
                     FindCoordinatorResponseData.class,
                     GROUP_DESCRIBE);
-            assertEquals(cluster.broker(2).kafkaAddress().orElseThrow(), found.host() + ":" + found.port());
+            var first = version < 4 ? null : found.coordinators().get(0);
+            assertEquals(
+                    cluster.broker(2).kafkaAddress().orElseThrow(),
+                    first == null ? found.host() + ":" + found.port() : first.host() + ":" + first.port());
         }
     }
 
@@ -324,7 +341,7 @@ class ManagementApisTest {
         withhold(TOPIC_DESCRIBE);
         assertEquals(
                 List.of(),
-                socket.call(fetch().setTopics(null), 7, OffsetFetchResponseData.class)
+                socket.call(fetch(7).setTopics(null), 7, OffsetFetchResponseData.class)
                         .topics());
 
         var delete = new OffsetDeleteRequestData().setGroupId(group);
@@ -356,7 +373,9 @@ class ManagementApisTest {
     void anotherBrokerNeverReportsAMissingOffset() {
         try (KafkaSocket other = cluster.connect(1)) {
             for (int version : versions(Api.OFFSET_FETCH)) {
-                assertEquals(List.of(Errors.NOT_COORDINATOR), errorsIn(other.call(fetch(), version, ApiMessage.class)));
+                assertEquals(
+                        List.of(Errors.NOT_COORDINATOR),
+                        errorsIn(other.call(fetch(version), version, ApiMessage.class)));
             }
         }
     }
