@@ -120,7 +120,7 @@ final class AlterConfigsHandler {
 
     private void alter(AdminExchange admin, Resource resource, boolean validateOnly, Consumer<AdminOutcome> done) {
         if (resource.type() != ConfigCatalog.TOPIC_RESOURCE) {
-            done.accept(alterBroker(admin, resource));
+            brokerChanges(admin, resource).apply(admin, validateOnly, done);
             return;
         }
         admin.requireOnTopic(Right.ADMIN, resource.name());
@@ -137,21 +137,28 @@ final class AlterConfigsHandler {
         }
     }
 
-    /** Brokers have no dynamic settings, so deleting one succeeds. Kafka's reassignment tool relies on that. */
-    private static AdminOutcome alterBroker(AdminExchange admin, Resource resource) {
+    /** The replication rates are a broker's only dynamic settings. */
+    private static ReassignmentThrottle brokerChanges(AdminExchange admin, Resource resource) {
         if (resource.type() != ConfigCatalog.BROKER_RESOURCE) {
-            return new AdminOutcome(
-                    Errors.INVALID_REQUEST, "only topic settings can be changed: resourceType=" + resource.type());
+            throw new Rejection(
+                    Errors.INVALID_REQUEST, "only topics and brokers have settings: resourceType=" + resource.type());
         }
         admin.requireOnCluster(Right.ADMIN);
-        return resource.edits().stream()
-                .filter(edit -> edit.operation() != DELETE)
-                .findFirst()
-                .map(edit -> new AdminOutcome(
-                        Errors.INVALID_REQUEST,
-                        "a running broker cannot change its settings: setting=" + LogText.escape(edit.name())
-                                + "; edit its configuration and restart it"))
-                .orElse(AdminOutcome.OK);
+        ReassignmentThrottle throttle = new ReassignmentThrottle();
+        if (resource.resetsOthers()) {
+            ReassignmentThrottle.KEYS.forEach(throttle::delete);
+        }
+        for (Edit edit : resource.edits()) {
+            switch (edit.operation()) {
+                case SET -> throttle.set(edit.name(), edit.value());
+                case DELETE -> throttle.delete(edit.name());
+                default ->
+                    throw new Rejection(
+                            Errors.INVALID_REQUEST,
+                            "a broker's setting can only be set or deleted: operation=" + edit.operation());
+            }
+        }
+        return throttle;
     }
 
     private Map<String, String> settings(TopicState topic, Resource resource) {

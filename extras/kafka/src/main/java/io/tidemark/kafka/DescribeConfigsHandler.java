@@ -1,6 +1,8 @@
 package io.tidemark.kafka;
 
+import io.tidemark.image.TopicKey;
 import io.tidemark.kafka.AdminOutcome.Rejection;
+import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;
 import java.util.Collection;
@@ -8,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -18,6 +21,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Serves DescribeConfigs for topics and for this broker. */
 final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestData> {
+    private static final byte DYNAMIC_BROKER_SOURCE = 2;
+    private static final byte DYNAMIC_DEFAULT_SOURCE = 3;
+
     private final BrokerView broker;
     private final ConfigCatalog configs;
 
@@ -28,6 +34,15 @@ final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestD
 
     @Override
     public void handle(DescribeConfigsRequestData request, KafkaCall call) {
+        if (request.resources().stream().anyMatch(resource -> resource.resourceType() == ConfigCatalog.BROKER_RESOURCE)
+                && call.session().may(Right.DESCRIBE, ResourceType.CLUSTER, "")) {
+            ReassignmentThrottle.read(call.session(), rate -> reply(request, call, rate));
+        } else {
+            reply(request, call, "");
+        }
+    }
+
+    private void reply(DescribeConfigsRequestData request, KafkaCall call, String throttle) {
         AdminExchange admin = new AdminExchange(broker, call, AdminExchange.DEFAULT_TIMEOUT_MS);
         DescribeConfigsResponseData response = new DescribeConfigsResponseData();
         // Duplicates would multiply the size of the reply.
@@ -38,17 +53,19 @@ final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestD
                         .setResourceType(resource.resourceType())
                         .setResourceName(resource.resourceName());
                 List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
-                AdminOutcome outcome = AdminOutcome.ofChecks(() -> result.setConfigs(entries(admin, resource).stream()
-                        .filter(entry -> keys.isEmpty() || keys.contains(entry.name()))
-                        .map(entry -> describe(entry, request.includeSynonyms()))
-                        .toList()));
+                AdminOutcome outcome =
+                        AdminOutcome.ofChecks(() -> result.setConfigs(entries(admin, resource, throttle).stream()
+                                .filter(entry -> keys.isEmpty() || keys.contains(entry.name()))
+                                .map(entry -> describe(entry, request.includeSynonyms()))
+                                .toList()));
                 response.results().add(result.setErrorCode(outcome.code()).setErrorMessage(outcome.message()));
             }
         }
         call.reply(response);
     }
 
-    private Collection<ConfigCatalog.Entry> entries(AdminExchange admin, DescribeConfigsResource resource) {
+    private Collection<ConfigCatalog.Entry> entries(
+            AdminExchange admin, DescribeConfigsResource resource, String throttle) {
         String name = resource.resourceName();
         if (resource.resourceType() == ConfigCatalog.TOPIC_RESOURCE) {
             admin.requireOnTopic(Right.DESCRIBE, name);
@@ -61,8 +78,8 @@ final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestD
         }
         admin.requireOnCluster(Right.DESCRIBE);
         if (name.isEmpty()) {
-            // This asks for dynamic defaults of all brokers, and there are none.
-            return List.of();
+            // This asks for dynamic defaults of all brokers.
+            return rates(throttle, DYNAMIC_DEFAULT_SOURCE).toList();
         }
         if (!name.equals(Integer.toString(broker.config().brokerId()))) {
             throw new Rejection(
@@ -70,7 +87,15 @@ final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestD
                     "a broker describes only itself: brokerId="
                             + broker.config().brokerId() + ", requested=" + LogText.escape(name));
         }
-        return configs.ofBroker();
+        return Stream.concat(configs.ofBroker().stream(), rates(throttle, DYNAMIC_BROKER_SOURCE))
+                .toList();
+    }
+
+    private static Stream<ConfigCatalog.Entry> rates(String throttle, byte source) {
+        return throttle.isEmpty()
+                ? Stream.empty()
+                : ReassignmentThrottle.KEYS.stream()
+                        .map(key -> new ConfigCatalog.Entry(key, TopicKey.Type.LONG, throttle, source, false));
     }
 
     private DescribeConfigsResourceResult describe(ConfigCatalog.Entry entry, boolean withSynonyms) {

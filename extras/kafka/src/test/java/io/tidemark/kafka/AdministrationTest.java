@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import static io.tidemark.kafka.AdminAssertions.assertFails;
 import static io.tidemark.kafka.KafkaFixture.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
@@ -232,7 +234,29 @@ class AdministrationTest {
     }
 
     @Test
-    void brokerSettingsAreReadOnly() throws Exception {
+    void aReplicationRateIsATemporaryThrottle() throws Exception {
+        var broker = new ConfigResource(ConfigResource.Type.BROKER, "2");
+        String key = "follower.replication.throttled.rate";
+        for (String invalid : List.of("0", "-1", "50M", "")) {
+            assertFails(Errors.INVALID_CONFIG, alter(broker, OpType.SET, key, invalid, false));
+        }
+        assertFails(
+                Errors.INVALID_CONFIG,
+                alter(broker, OpType.SET, "replica.alter.log.dirs.io.max.bytes.per.second", "1", false));
+        alter(broker, OpType.SET, key, "9000000", true).get();
+        assertEquals(OptionalLong.empty(), cluster.client().admin().replicationThrottle());
+        alter(broker, OpType.SET, key, "8000000", false).get();
+        alter(broker, OpType.DELETE, "log.retention.ms", null, false).get();
+        assertEquals(OptionalLong.of(8_000_000), cluster.client().admin().replicationThrottle());
+        var defaults = new ConfigResource(ConfigResource.Type.BROKER, "");
+        KafkaFixture.await(
+                "the rate", () -> assertDoesNotThrow(() -> describe(defaults)).get(key) != null);
+        alter(defaults, OpType.DELETE, key, null, false).get();
+        assertEquals(OptionalLong.empty(), cluster.client().admin().replicationThrottle());
+    }
+
+    @Test
+    void otherBrokerSettingsAreReadOnly() throws Exception {
         var broker = new ConfigResource(ConfigResource.Type.BROKER, "2");
         assertEquals("2", describe(broker).get("broker.id").value());
         assertEquals("16777216", describe(broker).get("log.segment.bytes").value());

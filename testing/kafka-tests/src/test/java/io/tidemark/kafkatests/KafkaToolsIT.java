@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.utils.internals.Exit;
 import org.apache.kafka.tools.AclCommand;
+import org.apache.kafka.tools.ConfigCommand;
 import org.apache.kafka.tools.GetOffsetShell;
 import org.apache.kafka.tools.TopicCommand;
 import org.apache.kafka.tools.consumer.group.ConsumerGroupCommand;
@@ -117,9 +118,14 @@ class KafkaToolsIT {
         String generated = tool.apply("--generate --broker-list 2 --topics-to-move-json-file " + topics);
         String plan = save(files.resolve("plan"), generated.substring(generated.indexOf("Proposed")));
 
-        String rollback = save(files.resolve("rollback"), tool.apply("--execute" + plan));
+        String rollback = save(files.resolve("rollback"), tool.apply("--execute --throttle 40000000" + plan));
         assertTrue(Files.readString(files.resolve("rollback"))
                 .contains(cluster.dataDirectory(1).toString()));
+        assertEquals(OptionalLong.of(40_000_000), admin.replicationThrottle());
+        Clients.await(
+                "the rate",
+                () -> run(cluster, ConfigCommand::main, "--describe --broker 2", 0)
+                        .contains("leader.replication.throttled.rate=40000000"));
         Clients.await("the move", () -> tool.apply("--verify" + plan).contains("moved-0 is completed"));
         assertEquals(OptionalLong.of(50_000_000), admin.replicationThrottle());
 
