@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import static io.tidemark.kafka.PartitionRequests.UNSET;
 
+import io.tidemark.image.TopicConfig;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.partition.PartitionId;
@@ -195,7 +196,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                     .topicIdLow(id.topicId().getLeastSignificantBits())
                     .partition(id.partition())
                     .leaderEpoch(isOldest ? KafkaAppend.OLDEST_BATCH : KafkaAppend.ANY_BATCH)
-                    .acks((byte) request.acks())
+                    .acks(acks(request))
                     .timeoutMs(timeoutMs(request));
             int lane = broker.laneOf(id.topicId(), id.partition());
             call.session()
@@ -206,6 +207,17 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                             0,
                             bytes.capacity(),
                             request.acks() == 0 ? null : this::onReply);
+        }
+
+        /** Kafka applies flush.messages also before it replies to acks=1, but a lane waits for an fsync only with -1. */
+        private byte acks(ProduceRequestData request) {
+            boolean needsFsync = request.acks() == 1
+                    && broker.image()
+                            .topic(id.topicId())
+                            .filter(topic -> topic.durability().requiresFsync()
+                                    && topic.config().asSet().containsKey(TopicConfig.FLUSH_MESSAGES))
+                            .isPresent();
+            return needsFsync ? -1 : (byte) request.acks();
         }
 
         /** As in Kafka, a timeout of 0 ends the wait for followers, but not for the leader's own fsync. */

@@ -132,6 +132,22 @@ class TopicSettingsTest {
         assertEquals(Map.of(), setOnTopic(describe("strict")));
     }
 
+    // The high watermark of an fsynced topic passes a record only after its fsync.
+    @Test
+    void flushMessagesAlsoHoldsBackTheReplyToAcksOne() throws Exception {
+        create("flushed", Map.of("flush.messages", "1"));
+        try (KafkaSocket socket = cluster.connect(1)) {
+            for (int count = 1; count <= 10; count++) {
+                var request = RecordRequests.produce("flushed", RecordRequests.batch("a"))
+                        .setAcks((short) 1);
+                assertEquals(count - 1, RecordRequests.send(socket, request).baseOffset());
+                assertEquals(
+                        count,
+                        RecordRequests.listOffset(socket, "flushed", -1, 4).offset());
+            }
+        }
+    }
+
     private static Map<String, String> settings(String text) {
         Map<String, String> settings = new HashMap<>();
         for (String setting : text.strip().split("\\s+", -1)) {
