@@ -122,7 +122,7 @@ final class ManualTest {
 
     /** Returns the lower-case names that start table rows, without arguments such as TOPIC. */
     private static Set<String> firstColumn(String text) {
-        return new TreeSet<>(find("(?m)^\\| `([a-z][a-z. -]*[a-z])[ `]", text));
+        return new TreeSet<>(find("(?m)^\\| `([a-z][a-z0-9. -]*[a-z])[ `]", text));
     }
 
     private static String example(String name, String language) throws IOException {
