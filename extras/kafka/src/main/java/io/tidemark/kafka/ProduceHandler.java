@@ -209,7 +209,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                             request.acks() == 0 ? null : this::onReply);
         }
 
-        /** Kafka applies flush.messages also before it replies to acks=1, but a lane waits for an fsync only with -1. */
+        /** Kafka applies flush.messages before any reply, but a lane waits for an fsync only with acks ALL. */
         private byte acks(ProduceRequestData request) {
             boolean needsFsync = request.acks() == 1
                     && broker.image()
