@@ -37,8 +37,12 @@ final class Clients {
     private Clients() {}
 
     static Properties properties(TidemarkCluster cluster, String... settings) {
+        return properties(cluster.kafkaAddresses(), settings);
+    }
+
+    static Properties properties(String addresses, String... settings) {
         Properties properties = new Properties();
-        properties.setProperty("bootstrap.servers", cluster.kafkaAddresses());
+        properties.setProperty("bootstrap.servers", addresses);
         properties.setProperty("auto.offset.reset", "earliest");
         // Rebalances wait for a heartbeat, and closing a consumer waits for its fetch.
         properties.setProperty("heartbeat.interval.ms", "100");
