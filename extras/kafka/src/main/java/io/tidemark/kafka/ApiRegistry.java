@@ -75,7 +75,7 @@ final class ApiRegistry {
 
         // Records. librdkafka stops compressing unless Produce is advertised from version 0.
         add(Api.PRODUCE, 0, 9, ProduceRequestData::new, new ProduceHandler(broker));
-        add(Api.FETCH, 4, 12, FetchRequestData::new, new FetchHandler(broker));
+        add(Api.FETCH, 4, 17, FetchRequestData::new, new FetchHandler(broker));
         add(Api.LIST_OFFSETS, 1, 11, ListOffsetsRequestData::new, new ListOffsetsHandler(broker));
         add(
                 Api.OFFSET_FOR_LEADER_EPOCH,

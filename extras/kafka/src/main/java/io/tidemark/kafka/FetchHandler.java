@@ -27,6 +27,7 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
     private static final int PARTITION_BYTES = 512;
 
     private static final int THROTTLE_MS = 100;
+    private static final int FIRST_WITH_TOPIC_IDS = 13;
 
     private final BrokerView broker;
 
@@ -61,10 +62,15 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
         String rack = request.rackId();
         boolean isInRack = !rack.isEmpty() && rack.equals(broker.config().rack());
         state.requests().allowFollower(isInRack);
+        boolean hasIds = call.version() >= FIRST_WITH_TOPIC_IDS;
         boolean hasError = false;
         for (FetchTopic wanted : request.topics()) {
-            RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.READ, wanted.topic());
-            FetchableTopicResponse results = new FetchableTopicResponse().setTopic(wanted.topic());
+            RequestedTopic topic = hasIds
+                    ? RequestedTopic.resolve(broker, call, Right.READ, wanted.topicId())
+                    : RequestedTopic.resolve(broker, call, Right.READ, wanted.topic());
+            Errors error = hasIds && topic.isUnknown() ? Errors.UNKNOWN_TOPIC_ID : topic.error();
+            FetchableTopicResponse results =
+                    new FetchableTopicResponse().setTopic(wanted.topic()).setTopicId(wanted.topicId());
             response.responses().add(results);
             for (FetchPartition partition : wanted.partitions()) {
                 PartitionId id = topic.partition(partition.partition());
@@ -74,7 +80,7 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
                         .setRecords(MemoryRecords.EMPTY);
                 if (id == null) {
                     hasError = true;
-                    results.partitions().add(result.setErrorCode(topic.error().code()));
+                    results.partitions().add(result.setErrorCode(error.code()));
                 } else if (!partitions.containsKey(id)) {
                     partitions.put(id, new FetchedPartition(id, partition, result, call));
                     results.partitions().add(result);

@@ -4,6 +4,8 @@ import io.tidemark.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
+import java.util.UUID;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,19 @@ record RequestedTopic(@Nullable TopicState state, @Nullable String denial) {
     static RequestedTopic resolve(BrokerView broker, KafkaCall call, Right right, String name) {
         String denial = call.session().check(right, ResourceType.TOPIC, name);
         return new RequestedTopic(denial == null ? broker.image().topic(name).orElse(null) : null, denial);
+    }
+
+    /** An unknown id is not denied, because rights are given by name. */
+    static RequestedTopic resolve(BrokerView broker, KafkaCall call, Right right, Uuid id) {
+        TopicState state = broker.image()
+                .topic(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
+                .orElse(null);
+        String denial = state == null ? null : call.session().check(right, ResourceType.TOPIC, state.name());
+        return new RequestedTopic(denial == null ? state : null, denial);
+    }
+
+    boolean isUnknown() {
+        return state == null && denial == null;
     }
 
     /** Returns null if the partition is denied or unknown; {@link #error} tells which. */

@@ -28,10 +28,12 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -92,6 +94,34 @@ class FetchTest {
             partitions(writer.call(produce(topic, batches), 9, ProduceResponseData.class))
                     .forEach(partition -> assertError(Errors.NONE, partition.errorCode()));
         }
+    }
+
+    @Test
+    void laterVersionsNameATopicByItsId() {
+        create(1);
+        append(batch("a"));
+        UUID id = cluster.client().admin().describeTopic(topic).topicId();
+        var request = fetch("", 0, 0);
+        request.topics().get(0).setTopicId(new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+        for (int version = 13; version <= 17; version++) {
+            var reply = socket.call(request, version, FetchResponseData.class);
+            assertEquals(
+                    request.topics().get(0).topicId(), reply.responses().get(0).topicId());
+            assertEquals(List.of("a"), values(partitions(reply).get(0)));
+            assertError(
+                    Errors.UNKNOWN_TOPIC_OR_PARTITION, partitions(reply).get(1).errorCode());
+        }
+
+        DENIED.add("READ " + topic);
+        var denied = socket.call(request, 13, FetchResponseData.class);
+        assertError(Errors.TOPIC_AUTHORIZATION_FAILED, partitions(denied).get(0).errorCode());
+        DENIED.remove("READ " + topic);
+
+        cluster.client().admin().deleteTopic(topic);
+        create(1);
+        append(batch("b"));
+        var stale = socket.call(request, 13, FetchResponseData.class);
+        assertError(Errors.UNKNOWN_TOPIC_ID, partitions(stale).get(0).errorCode());
     }
 
     @Test
