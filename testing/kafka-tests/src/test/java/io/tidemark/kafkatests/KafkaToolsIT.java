@@ -1,6 +1,5 @@
 package io.tidemark.kafkatests;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,17 +7,12 @@ import io.tidemark.client.Admin;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.NewTopic;
 import io.tidemark.junit.TidemarkCluster;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import org.apache.kafka.common.utils.internals.Exit;
 import org.apache.kafka.tools.AclCommand;
 import org.apache.kafka.tools.ConfigCommand;
 import org.apache.kafka.tools.GetOffsetShell;
@@ -37,7 +31,7 @@ class KafkaToolsIT {
 
     @Test
     void theTopicToolManagesATopic() {
-        Consumer<String[]> topics = TopicCommand::main;
+        KafkaTool topics = TopicCommand::main;
         expect(topics, "--create --topic orders --partitions 2 --config retention.ms=7200000", "Created topic orders");
         expect(topics, "--list", "jobs orders");
         run(topics, "--alter --topic orders --partitions 3");
@@ -53,7 +47,7 @@ class KafkaToolsIT {
 
     @Test
     void theGroupToolManagesAGroup() throws Exception {
-        Consumer<String[]> groups = ConsumerGroupCommand::main;
+        KafkaTool groups = ConsumerGroupCommand::main;
         Clients.send(CLUSTER, "jobs", Clients.values(0, 10));
         expect(GetOffsetShell::main, "--topic jobs", "jobs:0:10");
         try (var consumer = Clients.consumer(CLUSTER, "group.id=workers", "client.id=first", "max.poll.records=1")) {
@@ -143,34 +137,18 @@ class KafkaToolsIT {
         return " --reassignment-json-file " + file;
     }
 
-    private static void expect(Consumer<String[]> tool, String arguments, String... parts) {
+    private static void expect(KafkaTool tool, String arguments, String... parts) {
         String output = run(tool, arguments);
         for (String part : parts) {
             assertTrue(output.contains(part), () -> arguments + " did not print '" + part + "': " + output);
         }
     }
 
-    private static String run(Consumer<String[]> tool, String arguments) {
+    private static String run(KafkaTool tool, String arguments) {
         return run(CLUSTER, tool, arguments, 0);
     }
 
-    /** Returns the tool's output with each run of white space as one space. */
-    private static String run(TidemarkCluster cluster, Consumer<String[]> tool, String arguments, int expectedCode) {
-        PrintStream original = System.out;
-        PrintStream originalErrors = System.err;
-        ByteArrayOutputStream output = new ByteArrayOutputStream();
-        AtomicInteger exitCode = new AtomicInteger();
-        Exit.setExitProcedure((code, message) -> exitCode.accumulateAndGet(code, Math::max));
-        System.setOut(new PrintStream(output, true, UTF_8));
-        System.setErr(System.out);
-        try {
-            tool.accept((arguments + " --bootstrap-server " + cluster.kafkaAddresses()).split(" ", -1));
-        } finally {
-            System.setOut(original);
-            System.setErr(originalErrors);
-            Exit.resetExitProcedure();
-        }
-        assertEquals(expectedCode, exitCode.get(), () -> arguments + ": " + output.toString(UTF_8));
-        return output.toString(UTF_8).replaceAll("\\s+", " ");
+    private static String run(TidemarkCluster cluster, KafkaTool tool, String arguments, int expectedCode) {
+        return tool.run(expectedCode, (arguments + " --bootstrap-server " + cluster.kafkaAddresses()).split(" ", -1));
     }
 }
