@@ -1,5 +1,7 @@
 package io.tidemark.conductor;
 
+import io.tidemark.controller.CreateTopic;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
@@ -69,6 +71,8 @@ final class ControlRequests {
          */
         boolean admin(ControllerRequest change, long waitNs, Consumer<@Nullable AdminResult> result);
 
+        boolean isController();
+
         long nextProducerId();
 
         /** Ends the incarnation, and with it the controller term. The next one reads all state again. */
@@ -99,6 +103,7 @@ final class ControlRequests {
     private final int brokerId;
     private final TopicDefaults topicDefaults;
     private final Host host;
+    private final RejectedTopics rejectedTopics = new RejectedTopics();
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
@@ -168,6 +173,33 @@ final class ControlRequests {
             host.throttle(command, result -> reply(connectionId, correlationId, result));
             return;
         }
+        boolean isCreation = command.operation() == AdminOperation.CREATE_TOPIC.code();
+        if (isCreation && command.settings().containsKey(AdminSettings.REJECTED)) {
+            reply(connectionId, correlationId, onCreationRejected(command.topic()));
+        } else if (isCreation && command.settings().containsKey(AdminSettings.BY_USE)) {
+            AdminReply rejection = host.isController() ? rejectedTopics.rejectUse(command.topic()) : null;
+            if (rejection != null) {
+                reply(connectionId, correlationId, rejection);
+            } else {
+                submit(
+                        connectionId,
+                        correlationId,
+                        new AdminCommand(command.operation(), command.timeoutMs(), command.topic(), Map.of(), List.of()));
+            }
+        } else {
+            submit(connectionId, correlationId, command);
+        }
+    }
+
+    private AdminReply onCreationRejected(String topic) {
+        if (!host.isController()) {
+            return AdminCommands.toReply(null, brokerId);
+        }
+        rejectedTopics.add(topic);
+        return AdminReply.of(ErrorCode.NO_CHANGE, "");
+    }
+
+    private void submit(long connectionId, long correlationId, AdminCommand command) {
         ControllerRequest change;
         try {
             change = AdminCommands.toRequest(command, topicDefaults);
@@ -180,8 +212,12 @@ final class ControlRequests {
         }
         long waitNs = Math.min(Math.max(0, command.timeoutMs()), ADMIN_WAIT_MAX_MS) * MILLISECOND_NS;
         isChangingState = true;
-        boolean isController = host.admin(
-                change, waitNs, result -> reply(connectionId, correlationId, AdminCommands.toReply(result, brokerId)));
+        boolean isController = host.admin(change, waitNs, result -> {
+            if (change instanceof CreateTopic created && result instanceof AdminResult.Done) {
+                rejectedTopics.onCreated(created.name());
+            }
+            reply(connectionId, correlationId, AdminCommands.toReply(result, brokerId));
+        });
         if (!isController) {
             reply(connectionId, correlationId, AdminCommands.toReply(null, brokerId));
         }

@@ -44,6 +44,11 @@ record RequestTargets(
     }
 
     @Override
+    public boolean isController() {
+        return controller.term() != ControllerDriver.NO_TERM;
+    }
+
+    @Override
     public void throttle(AdminCommand command, Consumer<AdminReply> reply) {
         clusterThrottle.handle(command, reply);
     }

@@ -20,7 +20,7 @@ public enum ConnectionProblem {
     MALFORMED_REQUEST("closed a connection after a malformed request"),
     UNSUPPORTED_KAFKA_REQUEST(
             "closed a connection after an unsupported Kafka request; see docs/guide/kafka-clients.md"),
-    AUTO_CREATION_FAILED("cannot create a topic for a Kafka client; check the broker's topic defaults"),
+    AUTO_CREATION_FAILED("cannot create a topic that a Kafka client uses"),
     NO_KAFKA_PORT("Kafka clients cannot reach a partition leader; set kafka.port on every broker"),
     REQUEST_FAILED("closed a connection after an unexpected error"),
     MEMORY_EXCEEDED("closed the connection with the largest pending replies; consider raising memory.bytes"),

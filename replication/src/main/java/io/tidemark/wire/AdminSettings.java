@@ -28,5 +28,11 @@ public final class AdminSettings {
     /** The client for which a broker forwards the command, and whose rights apply. */
     public static final String PRINCIPAL = "forwarded.principal";
 
+    /** The only setting of a creation by use. Since schema version 2. */
+    public static final String BY_USE = "by.use";
+
+    /** The only setting of a report that a creation was rejected, which creates nothing. Since schema version 2. */
+    public static final String REJECTED = "rejected";
+
     private AdminSettings() {}
 }

@@ -440,6 +440,11 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Override
+    public boolean isController() {
+        return isController;
+    }
+
+    @Override
     public long nextProducerId() {
         return 900;
     }

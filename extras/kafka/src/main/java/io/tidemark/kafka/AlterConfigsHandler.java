@@ -176,9 +176,7 @@ final class AlterConfigsHandler {
             changes.resetOthers();
         }
         Map<String, String> settings = changes.toMap();
-        BrokerRegistration controller =
-                broker.image().brokers().get(broker.image().controllerBroker());
-        if (controller != null && controller.schemaVersion() < 2) {
+        if (broker.hasOldController()) {
             adaptToOldController(topic, settings);
         }
         return settings;

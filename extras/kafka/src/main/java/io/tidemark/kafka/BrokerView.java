@@ -115,4 +115,11 @@ final class BrokerView {
     int controllerId(ClusterImage image) {
         return endpointOf(image, image.controllerBroker()) == null ? config().brokerId() : image.controllerBroker();
     }
+
+    /** Whether the controller's schema version is below 2. */
+    boolean hasOldController() {
+        ClusterImage image = image();
+        BrokerRegistration controller = image.brokers().get(image.controllerBroker());
+        return controller != null && controller.schemaVersion() < 2;
+    }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.kafka;
 
+import io.tidemark.image.TopicConfig;
+import java.util.Set;
 import io.tidemark.conductor.AdminCommands;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.TopicCreation;
@@ -33,6 +35,17 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
     /** Bounds the reply, which lists the settings of every topic. */
     private static final int TOPICS_MAX = 10_000;
 
+    private static final Set<String> RETENTION_KEYS =
+            Set.of(TopicConfig.CLEANUP_POLICY, TopicConfig.RETENTION_MS, TopicConfig.RETENTION_BYTES);
+
+    private static final Set<Errors> REJECTIONS = Set.of(
+            Errors.INVALID_CONFIG,
+            Errors.INVALID_PARTITIONS,
+            Errors.INVALID_REPLICATION_FACTOR,
+            Errors.INVALID_REPLICA_ASSIGNMENT,
+            Errors.INVALID_REQUEST,
+            Errors.POLICY_VIOLATION);
+
     private final BrokerView broker;
     private final ConfigCatalog configs;
 
@@ -49,7 +62,15 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
         AdminExchange.forEach(
                 request.topics(),
                 CreatableTopic::name,
-                (topic, done) -> create(admin, topic, request.validateOnly(), created, done),
+                (topic, done) -> {
+                    Consumer<AdminOutcome> end =
+                            request.validateOnly() ? done : outcome -> reportIfRejected(admin, topic, outcome, done);
+                    AdminOutcome started =
+                            AdminOutcome.ofChecks(() -> create(admin, topic, request.validateOnly(), created, end));
+                    if (!started.isOk()) {
+                        end.accept(started);
+                    }
+                },
                 (topic, outcome) -> response.topics()
                         .add(describe(created.get(topic.name()))
                                 .setName(topic.name())
@@ -95,6 +116,20 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
                     }
                     done.accept(outcome);
                 });
+    }
+
+    /** Keeps the topic from being created by use, with a retention that the client did not want. */
+    private void reportIfRejected(
+            AdminExchange admin, CreatableTopic topic, AdminOutcome outcome, Consumer<AdminOutcome> done) {
+        if (!REJECTIONS.contains(outcome.error())
+                || broker.hasOldController()
+                || topic.configs().stream().noneMatch(config -> RETENTION_KEYS.contains(config.name()))) {
+            done.accept(outcome);
+            return;
+        }
+        admin.send(
+                admin.command(AdminOperation.CREATE_TOPIC, topic.name(), Map.of(AdminSettings.REJECTED, ""), List.of()),
+                reply -> done.accept(outcome));
     }
 
     /** The controller would mistake a count of 0 for the default. */

@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
@@ -122,8 +123,9 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
 
         private void create(String name) {
             creations++;
+            Map<String, String> settings = broker.hasOldController() ? Map.of() : Map.of(AdminSettings.BY_USE, "");
             AdminCommand command =
-                    new AdminCommand(AdminOperation.CREATE_TOPIC.code(), CREATE_TIMEOUT_MS, name, Map.of(), List.of());
+                    new AdminCommand(AdminOperation.CREATE_TOPIC.code(), CREATE_TIMEOUT_MS, name, settings, List.of());
             call.session().admin(command, reply -> {
                 if (reply.code() == ErrorCode.AUTHORIZATION_FAILED) {
                     errorIfMissing.put(name, Errors.TOPIC_AUTHORIZATION_FAILED);
