@@ -1,11 +1,10 @@
 package io.tidemark.conductor;
 
-import io.tidemark.controller.CreateTopic;
-import io.tidemark.wire.AdminSettings;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateGroupsTopic;
+import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.image.LogEnd;
@@ -19,6 +18,7 @@ import io.tidemark.partition.StateVersion;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
@@ -184,7 +184,8 @@ final class ControlRequests {
                 submit(
                         connectionId,
                         correlationId,
-                        new AdminCommand(command.operation(), command.timeoutMs(), command.topic(), Map.of(), List.of()));
+                        new AdminCommand(
+                                command.operation(), command.timeoutMs(), command.topic(), Map.of(), List.of()));
             }
         } else {
             submit(connectionId, correlationId, command);

@@ -1,11 +1,10 @@
 package io.tidemark.kafka;
 
-import io.tidemark.image.TopicConfig;
-import java.util.Set;
 import io.tidemark.conductor.AdminCommands;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.kafka.AdminOutcome.Rejection;
 import io.tidemark.security.Right;
@@ -17,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

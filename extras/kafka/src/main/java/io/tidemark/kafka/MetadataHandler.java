@@ -1,6 +1,5 @@
 package io.tidemark.kafka;
 
-import io.tidemark.wire.AdminSettings;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
@@ -12,6 +11,7 @@ import io.tidemark.text.LogText;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

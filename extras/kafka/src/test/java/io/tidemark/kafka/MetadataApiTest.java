@@ -1,9 +1,5 @@
 package io.tidemark.kafka;
 
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
-import org.apache.kafka.common.message.CreateTopicsResponseData;
-import org.apache.kafka.common.message.CreateTopicsRequestData;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -25,6 +21,10 @@ import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -171,7 +171,8 @@ class MetadataApiTest {
 
     @Test
     void shouldNotCreateByUseATopicThatWasRejectedWithItsOwnRetention() {
-        assertEquals(Errors.INVALID_CONFIG, create(2, "tiered", 1, "cleanup.policy=compact", "remote.storage.enable=true"));
+        assertEquals(
+                Errors.INVALID_CONFIG, create(2, "tiered", 1, "cleanup.policy=compact", "remote.storage.enable=true"));
         assertEquals(Errors.INVALID_REPLICATION_FACTOR, create(1, "wide", 9, "retention.ms=-1"));
         assertEquals(Errors.INVALID_REPLICATION_FACTOR, create(1, "plain", 9));
         for (int broker : new int[] {1, 2}) {
@@ -181,7 +182,8 @@ class MetadataApiTest {
                         topic(broker, request(name)).errorCode());
             }
         }
-        KafkaFixture.await("plain", () -> topic(2, request("plain")).partitions().size() == 5);
+        KafkaFixture.await(
+                "plain", () -> topic(2, request("plain")).partitions().size() == 5);
 
         assertEquals(Errors.NONE, create(2, "wide", 1, "retention.ms=-1"));
         cluster.client().admin().deleteTopic("wide");
