@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -33,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * #transferParts}). A failed write leaves some of its bytes. After a failed fsync, pages are clean but not durable
  * until they are written again. An injected {@link Error} represents a fault in a mapping, which the JVM throws
  * asynchronously, outside the class that caused it.
+ *
+ * <p>With {@link #enforceWindowsRules()}, or the system property {@code tidemark.fake.windows}, it behaves like Windows
+ * on NTFS.
  *
  * <p>All choices come from the seed, and the real disk is never synced. Thread-safe.
  */
@@ -64,26 +66,10 @@ public final class FaultyFileSystem implements FileSystem {
         }
     }
 
-    /** A pending failure, which counts matching calls down to zero. */
-    private static final class Fault {
-        final EnumSet<Call> calls;
-        final Predicate<Path> files;
-        final Throwable failure;
-        final boolean isLasting;
-        int left;
-
-        Fault(EnumSet<Call> calls, Predicate<Path> files, Throwable failure, int left, boolean isLasting) {
-            this.calls = calls;
-            this.files = files;
-            this.failure = failure;
-            this.left = left;
-            this.isLasting = isLasting;
-        }
-    }
-
     private final FileSystem real;
+    private final WindowsRules windows;
     private final PowerImage image;
-    private final List<Fault> faults = new ArrayList<>();
+    private final PendingFaults faults = new PendingFaults();
     private final List<String> trace = new ArrayList<>();
     private final List<Path> failedFiles = new ArrayList<>();
     private final OptionalLong seed;
@@ -122,9 +108,23 @@ public final class FaultyFileSystem implements FileSystem {
 
     private FaultyFileSystem(FileSystem real, OptionalLong seed) {
         this.real = real;
-        this.image = new PowerImage(real);
+        this.windows = new WindowsRules(real, this);
+        this.image = new PowerImage(real, windows);
         this.seed = seed;
         this.random = new SplittableRandom(seed.orElse(0));
+        if (Boolean.getBoolean("tidemark.fake.windows")) {
+            windows.enforce();
+        }
+    }
+
+    /** Applies the {@linkplain WindowsRules rules of Windows}. Call it before any file operation. */
+    public FaultyFileSystem enforceWindowsRules() {
+        windows.enforce();
+        return this;
+    }
+
+    public boolean isWindows() {
+        return windows.isEnforced();
     }
 
     /** Fails the nth next call of a kind, once. */
@@ -133,27 +133,20 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     public synchronized void failNth(Call call, Predicate<Path> files, int n, Throwable failure) {
-        add(new Fault(EnumSet.of(call), files, failure, n, false));
+        faults.add(EnumSet.of(call), files, failure, n, false);
     }
 
     /** Fails the nth next mutating call, once. */
     public synchronized void failAt(int n, Throwable failure) {
-        add(new Fault(EnumSet.complementOf(READ_ONLY_CALLS), FaultyFileSystem::isAnything, failure, n, false));
+        faults.add(EnumSet.complementOf(READ_ONLY_CALLS), FaultyFileSystem::isAnything, failure, n, false);
     }
 
     public synchronized void failAll(Call call, Predicate<Path> files, Throwable failure) {
-        add(new Fault(EnumSet.of(call), files, failure, 1, true));
+        faults.add(EnumSet.of(call), files, failure, 1, true);
     }
 
     private static boolean isAnything(Path path) {
         return !path.toString().isEmpty();
-    }
-
-    private void add(Fault fault) {
-        if (fault.left < 1 || !(fault.failure instanceof IOException || fault.failure instanceof Error)) {
-            throw new IllegalArgumentException("n=" + fault.left + ", failure=" + fault.failure);
-        }
-        faults.add(fault);
     }
 
     /** Calls that need space throw {@link NoSpaceException} until {@link #heal()}. */
@@ -168,7 +161,7 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     public synchronized boolean isFaultPending() {
-        return faults.stream().anyMatch(fault -> !fault.isLasting);
+        return faults.hasSingleFault();
     }
 
     /** Excludes calls made after a crash. */
@@ -209,8 +202,9 @@ public final class FaultyFileSystem implements FileSystem {
         return calls >= crashAt;
     }
 
-    /** Clears a crash. The page cache survives. */
+    /** Clears a crash. The page cache survives, and the old process's files do not count as open. */
     public synchronized void restartProcess() {
+        windows.endProcess();
         crashAt = Long.MAX_VALUE;
     }
 
@@ -289,34 +283,11 @@ public final class FaultyFileSystem implements FileSystem {
         if (calls >= crashAt) {
             throw new CrashedException();
         }
-        for (final Iterator<Fault> all = faults.iterator(); all.hasNext(); ) {
-            final Fault fault = all.next();
-            if (fault.calls.contains(call) && fault.files.test(path)) {
-                if (fault.isLasting) {
-                    failedFiles.add(path);
-                    throw thrown(call, fault.failure);
-                }
-                fault.left--;
-                if (fault.left == 0) {
-                    all.remove();
-                    failedFiles.add(path);
-                    throw thrown(call, fault.failure);
-                }
-            }
+        final Throwable failure = faults.count(call, path);
+        if (failure != null) {
+            failedFiles.add(path);
+            throw PendingFaults.thrown(call, failure);
         }
-    }
-
-    private static IOException thrown(Call call, Throwable failure) {
-        // Show the failing call, not the code that injected the fault.
-        failure.fillInStackTrace();
-        if (failure instanceof Error error) {
-            throw error;
-        }
-        if (failure instanceof NoSpaceException && (call == Call.FORCE || call == Call.SYNC_DIRECTORY)) {
-            // A failed fsync is never reported as lack of space.
-            return new IOException(failure.getMessage(), failure);
-        }
-        return (IOException) failure;
     }
 
     private synchronized void requireSpace(Path path) throws IOException {
@@ -324,6 +295,15 @@ public final class FaultyFileSystem implements FileSystem {
             failedFiles.add(path);
             throw new NoSpaceException("no space left: file=" + path);
         }
+    }
+
+    /** Takes the space by which a file that is not sparse grows. */
+    private synchronized void allocate(Path path, long bytes) throws IOException {
+        if (bytes > usableBytes(path)) {
+            failedFiles.add(path);
+            throw new NoSpaceException("no space left: file=" + path);
+        }
+        usableBytes -= Math.max(0, bytes);
     }
 
     /** Returns how many bytes of a failed write reach the file. */
@@ -343,50 +323,47 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     @Override
-    public FileHandle open(Path path, OpenMode mode) throws IOException {
-        enter(Call.OPEN, path);
+    public synchronized FileHandle open(Path given, OpenMode mode) throws IOException {
+        enter(Call.OPEN, given);
+        final Path path = windows.access(given);
         final boolean isMade = (mode == OpenMode.CREATE || mode == OpenMode.CREATE_NEW) && !real.exists(path);
         if (isMade) {
             requireSpace(path);
         }
-        final FileNode node;
-        synchronized (this) {
-            node = isMade ? null : image.file(path);
-        }
+        final FileNode node = isMade ? null : image.file(path);
         final FileHandle file = real.open(path, mode);
-        synchronized (this) {
-            final FileNode opened = node != null ? node : image.created(path);
-            if (node == null) {
-                opened.touched(nowMs());
-            }
-            return new Handle(path, opened, file);
+        final FileNode opened = node != null ? node : image.created(path);
+        if (node == null) {
+            opened.touched(nowMs());
         }
+        return new Handle(path, opened, file, mode);
     }
 
     @Override
     public boolean exists(Path path) {
-        return real.exists(path);
+        return real.exists(windows.spelling(path));
     }
 
     @Override
     public boolean isDirectory(Path path) {
-        return real.isDirectory(path);
+        return real.isDirectory(windows.spelling(path));
     }
 
     @Override
     public long sizeOf(Path path) throws IOException {
-        return real.sizeOf(path);
+        return real.sizeOf(windows.access(path));
     }
 
     @Override
     public List<Path> list(Path directory) throws IOException {
         enter(Call.LIST, directory);
-        return real.list(directory);
+        return windows.list(windows.spelling(directory));
     }
 
     @Override
-    public void createDirectories(Path directory) throws IOException {
-        enter(Call.CREATE_DIRECTORY, directory);
+    public void createDirectories(Path given) throws IOException {
+        enter(Call.CREATE_DIRECTORY, given);
+        final Path directory = windows.access(given);
         if (!real.exists(directory)) {
             requireSpace(directory);
             final List<Path> made = new ArrayList<>();
@@ -406,19 +383,25 @@ public final class FaultyFileSystem implements FileSystem {
     public void rename(Path from, Path to) throws IOException {
         enter(Call.RENAME, to);
         synchronized (this) {
-            image.beforeRename(from, to);
-            real.rename(from, to);
-            image.renamed(from, to);
+            final Path source = windows.access(from);
+            final Path target = windows.access(to);
+            windows.checkRename(source, target);
+            image.beforeRename(source, target);
+            real.rename(source, target);
+            image.renamed(source, target);
+            windows.renamed(source, target);
         }
     }
 
     @Override
-    public boolean delete(Path path) throws IOException {
-        enter(Call.DELETE, path);
+    public boolean delete(Path given) throws IOException {
+        enter(Call.DELETE, given);
         synchronized (this) {
+            final Path path = windows.access(given);
             if (!real.exists(path)) {
                 return false;
             }
+            windows.checkDelete(path);
             image.beforeDelete(path);
             final boolean isDeleted = real.delete(path);
             image.deleted(path);
@@ -430,6 +413,7 @@ public final class FaultyFileSystem implements FileSystem {
     public void syncDirectory(Path directory) throws IOException {
         // Only the image matters, so skip the real fsync.
         enter(Call.SYNC_DIRECTORY, directory);
+        windows.reject(directory, "fsync a directory");
         synchronized (this) {
             image.synced(directory);
         }
@@ -471,26 +455,25 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     @Override
-    public Closeable lock(Path path) throws IOException {
-        enter(Call.OPEN, path);
+    public synchronized Closeable lock(Path given) throws IOException {
+        enter(Call.OPEN, given);
+        final Path path = windows.access(given);
         final boolean isMade = !real.exists(path);
         final Closeable lock = real.lock(path);
-        synchronized (this) {
-            if (isMade) {
-                image.created(path);
-            }
+        if (isMade) {
+            image.created(path);
         }
-        return lock;
+        return windows.opened(path, lock);
     }
 
     @Override
     public synchronized String bootId() {
-        return bootId;
+        return isWindows() ? "" : bootId;
     }
 
     @Override
     public String mountId(Path directory) {
-        return "mount-1";
+        return isWindows() ? "" : "mount-1";
     }
 
     @Override
@@ -502,8 +485,12 @@ public final class FaultyFileSystem implements FileSystem {
         private final Path path;
         private final FileNode node;
         private final FileHandle file;
+        private final OpenMode mode;
+        private final WindowsRules.Opened opened;
 
-        Handle(Path path, FileNode node, FileHandle file) {
+        Handle(Path path, FileNode node, FileHandle file, OpenMode mode) {
+            this.mode = mode;
+            this.opened = windows.opened(path, file);
             this.path = path;
             this.node = node;
             this.file = file;
@@ -591,6 +578,9 @@ public final class FaultyFileSystem implements FileSystem {
         public void truncate(long size) throws IOException {
             enter(Call.TRUNCATE, path);
             synchronized (FaultyFileSystem.this) {
+                if (size < file.size()) {
+                    opened.checkShrink();
+                }
                 node.beforeTruncate(content(), size);
                 file.truncate(size);
                 node.resized(file.size());
@@ -610,6 +600,9 @@ public final class FaultyFileSystem implements FileSystem {
 
         @Override
         public void force() throws IOException {
+            if (mode == OpenMode.READ) {
+                windows.reject(path, "fsync a file through a read-only handle");
+            }
             try {
                 enter(Call.FORCE, path);
             } catch (final CrashedException e) {
@@ -621,23 +614,26 @@ public final class FaultyFileSystem implements FileSystem {
                 throw e;
             }
             synchronized (FaultyFileSystem.this) {
-                node.forced(content());
+                node.forced(opened.isMappedForWriting() ? node.withoutMappedWrites(content()) : content());
             }
         }
 
         @Override
         public MappedFile map(int size, boolean writable) throws IOException {
             enter(Call.MAP, path);
-            final MappedFile mapping = file.map(size, writable);
             synchronized (FaultyFileSystem.this) {
+                if (isWindows() && writable) {
+                    allocate(path, size - file.size());
+                }
+                final MappedFile mapping = opened.mapped(file.map(size, writable), writable);
                 node.resized(file.size());
+                return mapping.evictedWhen(() -> evicted.test(path));
             }
-            return mapping.evictedWhen(() -> evicted.test(path));
         }
 
         @Override
         public void close() throws IOException {
-            file.close();
+            opened.close();
         }
     }
 }

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Tracks what would survive a power failure. For a file: its contents at the last fsync, and the sectors written since.
  * For a directory: its entries at the last fsync, and the changes since, in order. Files that existed beforehand are
  * durable. Writes through mappings are picked up at the next fsync or image. Guarded by the file system's monitor.
+ *
+ * <p>On Windows, directories have no fsync, and their changes go through a {@link MetadataJournal} instead. The fsync
+ * of a file commits the journal up to that file's last creation, rename or change of size.
  */
 final class PowerImage {
     /** The unit of atomic disk writes. */
@@ -32,6 +35,10 @@ final class PowerImage {
     /** A file. */
     static final class FileNode extends Node {
         private final FileSystem disk;
+        private final MetadataJournal journal;
+        /** The end of the journal when this file's name or size last changed. */
+        private long journalEnd;
+
         private byte[] durable;
         private Path path;
         private byte @Nullable [] last;
@@ -40,7 +47,8 @@ final class PowerImage {
         private final List<Long> sizes = new ArrayList<>();
         private final Map<Integer, byte[]> cleanPages = new HashMap<>();
 
-        FileNode(FileSystem disk, Path path, byte[] durable) {
+        FileNode(FileSystem disk, MetadataJournal journal, Path path, byte[] durable) {
+            this.journal = journal;
             this.disk = disk;
             this.path = path;
             this.durable = durable;
@@ -80,6 +88,7 @@ final class PowerImage {
         void resized(long size) {
             if (size != (sizes.isEmpty() ? durable.length : sizes.get(sizes.size() - 1))) {
                 sizes.add(size);
+                journalEnd = journal.end();
             }
         }
 
@@ -106,6 +115,19 @@ final class PowerImage {
             durable = next;
             versions.clear();
             sizes.clear();
+            journal.commit(journalEnd);
+        }
+
+        /** Returns the contents without the sectors that changed only through a mapping. */
+        byte[] withoutMappedWrites(byte[] content) {
+            final byte[] written = Arrays.copyOf(durable, content.length);
+            for (final int sector : versions.keySet()) {
+                final int from = sector * SECTOR;
+                if (from < content.length) {
+                    System.arraycopy(content, from, written, from, Math.min(SECTOR, content.length - from));
+                }
+            }
+            return written;
         }
 
         /** Persists some sectors and marks all pages clean. */
@@ -189,13 +211,16 @@ final class PowerImage {
     private static final class DirectoryNode extends Node {
         private final Map<String, Node> live = new TreeMap<>();
         private final Map<String, Node> durable = new TreeMap<>();
-        private final List<Change> pending = new ArrayList<>();
+        private final List<Entry> pending = new ArrayList<>();
 
-        void change(Change change) {
+        void change(Change change, long position) {
             change.apply(live);
-            pending.add(change);
+            pending.add(new Entry(change, position));
         }
     }
+
+    /** The change of a directory, and its position in the journal. */
+    private record Entry(Change change, long position) {}
 
     /** A deletion, a creation, or a rename if both names are set. */
     private record Change(
@@ -212,9 +237,28 @@ final class PowerImage {
 
     private final FileSystem real;
     private final DirectoryNode root = new DirectoryNode();
+    private final MetadataJournal journal = new MetadataJournal();
+    private final WindowsRules windows;
 
-    PowerImage(FileSystem real) {
+    PowerImage(FileSystem real, WindowsRules windows) {
         this.real = real;
+        this.windows = windows;
+    }
+
+    private void change(DirectoryNode directory, Change change) {
+        directory.change(change, journal.end());
+        journal(change.node(), List.of(directory));
+    }
+
+    /** Adds one journal entry for the latest change of each of the directories. */
+    private void journal(Node node, List<DirectoryNode> directories) {
+        if (windows.isEnforced()) {
+            journal.append(() ->
+                    directories.forEach(each -> each.pending.remove(0).change().apply(each.durable)));
+            if (node instanceof FileNode file) {
+                file.journalEnd = journal.end();
+            }
+        }
     }
 
     private static byte[] contentOf(FileSystem disk, Path path) throws IOException {
@@ -246,7 +290,9 @@ final class PowerImage {
     private @Nullable Node child(DirectoryNode parent, Path path) throws IOException {
         Node node = parent.live.get(nameOf(path));
         if (node == null && real.exists(path)) {
-            node = real.isDirectory(path) ? new DirectoryNode() : new FileNode(real, path, contentOf(real, path));
+            node = real.isDirectory(path)
+                    ? new DirectoryNode()
+                    : new FileNode(real, journal, path, contentOf(real, path));
             parent.live.put(nameOf(path), node);
             parent.durable.put(nameOf(path), node);
         }
@@ -267,15 +313,15 @@ final class PowerImage {
 
     FileNode created(Path path) throws IOException {
         final DirectoryNode parent = parentOf(path);
-        final FileNode node = new FileNode(real, path, new byte[0]);
-        parent.change(new Change(null, nameOf(path), node));
+        final FileNode node = new FileNode(real, journal, path, new byte[0]);
+        change(parent, new Change(null, nameOf(path), node));
         return node;
     }
 
     void createdDirectory(Path path) {
         try {
             final DirectoryNode parent = parentOf(path);
-            parent.change(new Change(null, nameOf(path), new DirectoryNode()));
+            change(parent, new Change(null, nameOf(path), new DirectoryNode()));
         } catch (final IOException e) {
             throw new IllegalStateException("path=" + path, e);
         }
@@ -304,10 +350,11 @@ final class PowerImage {
             return;
         }
         if (source == target) {
-            source.change(new Change(nameOf(from), nameOf(to), node));
+            change(source, new Change(nameOf(from), nameOf(to), node));
         } else {
-            target.change(new Change(null, nameOf(to), node));
-            source.change(new Change(nameOf(from), null, node));
+            target.change(new Change(null, nameOf(to), node), journal.end());
+            source.change(new Change(nameOf(from), null, node), journal.end());
+            journal(node, List.of(target, source));
         }
         moved(node, to);
     }
@@ -329,9 +376,9 @@ final class PowerImage {
 
     void deleted(Path path) throws IOException {
         final DirectoryNode parent = parentOf(path);
-        final Node node = parent.live.get(nameOf(path));
+        final Node node = parent.live.remove(nameOf(path));
         if (node != null) {
-            parent.change(new Change(nameOf(path), null, node));
+            windows.deleted(path, () -> change(parent, new Change(nameOf(path), null, node)));
         }
     }
 
@@ -349,11 +396,13 @@ final class PowerImage {
     void write(Path source, Path target, @Nullable SplittableRandom random) throws IOException {
         real.createDirectories(target);
         if (real.isDirectory(source)) {
-            write(directory(source), source, target, random);
+            final long journalEnd = random != null && windows.isEnforced() ? journal.survivingEnd(random) : 0;
+            write(directory(source), source, target, random, journalEnd);
         }
     }
 
-    private void write(DirectoryNode directory, Path source, Path target, @Nullable SplittableRandom random)
+    private void write(
+            DirectoryNode directory, Path source, Path target, @Nullable SplittableRandom random, long journalEnd)
             throws IOException {
         real.createDirectories(target);
         if (real.isDirectory(source)) {
@@ -364,9 +413,9 @@ final class PowerImage {
         final Map<String, Node> entries = new TreeMap<>(directory.durable);
         if (random != null) {
             final int keptPercent = new int[] {3, 30, 50, 70, 97}[random.nextInt(5)];
-            for (final Change change : directory.pending) {
-                if (random.nextInt(100) < keptPercent) {
-                    change.apply(entries);
+            for (final Entry entry : directory.pending) {
+                if (windows.isEnforced() ? entry.position() < journalEnd : random.nextInt(100) < keptPercent) {
+                    entry.change().apply(entries);
                 }
             }
         }
@@ -378,7 +427,7 @@ final class PowerImage {
                     image.write(ByteBuffer.wrap(file.afterPowerFailure(random)), 0);
                 }
             } else if (entry.getValue() instanceof DirectoryNode inner) {
-                write(inner, source.resolve(entry.getKey()), to, random);
+                write(inner, source.resolve(entry.getKey()), to, random, journalEnd);
             }
         }
     }
