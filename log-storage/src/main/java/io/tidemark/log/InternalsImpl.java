@@ -59,8 +59,8 @@ final class InternalsImpl extends Internals {
     }
 
     @Override
-    public void rememberSource(LogSlice slice, Segment segment) {
-        slice.rememberSource(segment);
+    public void rememberSource(LogSlice slice, Segment segment, int origin) {
+        slice.rememberSource(segment, origin);
     }
 
     @Override

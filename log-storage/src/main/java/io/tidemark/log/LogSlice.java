@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * lease is closed, even if the log is truncated, deleted or closed. Close all leases before reopening the directory in
  * the same JVM, because a new store does not track them. Reusable: each {@link Log#read} closes the previous lease. Not
  * thread-safe.
+ *
+ * <p>On Windows and on disks without sparse files, the slice holds a copy of the batches on the heap.
  */
 public final class LogSlice implements AutoCloseable {
     private @Nullable MappedFile mapping;
@@ -23,6 +25,9 @@ public final class LogSlice implements AutoCloseable {
     private long nextOffset = Log.NO_OFFSET;
     // Where the last read ended, so that the next one in order needs no look-up.
     private @Nullable Segment source;
+    /** The position in the segment of the buffer's first byte, which is 0 unless the buffer is a copy. */
+    private int origin;
+
     private @Nullable ByteBuffer view;
     private @Nullable MappedFile viewOf;
 
@@ -39,8 +44,9 @@ public final class LogSlice implements AutoCloseable {
         nextOffset = endOffset;
     }
 
-    void rememberSource(Segment segment) {
+    void rememberSource(Segment segment, int position) {
         source = segment;
+        origin = position;
     }
 
     /**
@@ -49,22 +55,26 @@ public final class LogSlice implements AutoCloseable {
      * @return a position, -1 when it does not continue the last read
      */
     int positionAfter(Segment segment, long fromOffset) {
-        return segment == source && fromOffset == nextOffset ? index + length : -1;
+        return segment == source && fromOffset == nextOffset ? origin + index + length : -1;
     }
 
     /** Hands the batches and the lease over to a tail's window. */
     void moveTo(TailWindow window) {
-        window.begin(held(), Objects.requireNonNull(source).verified(), index, index + length);
+        final Segment segment = Objects.requireNonNull(source);
+        // A copy needs no lease, and would have to be read again whenever the window gave one up.
+        final MappedFile bytes = segment.isCopied() ? new MappedFile(held().newView(), () -> {}) : held();
+        window.begin(bytes, segment.verified(), origin, index, index + length);
         close();
     }
 
     /** Returns the error for the batch of the last read that starts at this index and cannot be parsed. */
     StorageException errorAt(int at, InvalidBatchException cause) {
         final Segment segment = source;
-        final StorageException unsupported = segment == null ? null : segment.unsupportedAt(at);
+        final StorageException unsupported = segment == null ? null : segment.unsupportedAt(origin + at);
         return unsupported != null
                 ? unsupported
-                : LogState.corrupt("file=" + (segment == null ? "none" : segment.path()) + ", position=" + at, cause);
+                : LogState.corrupt(
+                        "file=" + (segment == null ? "none" : segment.path()) + ", position=" + (origin + at), cause);
     }
 
     /**
@@ -85,7 +95,7 @@ public final class LogSlice implements AutoCloseable {
     }
 
     /**
-     * Returns the mapped buffer that holds the batches. Read only the slice's range, and only until {@link #close()}.
+     * Returns the buffer that holds the batches. Read only the slice's range, and only until {@link #close()}.
      * Never write to it.
      *
      * @throws IllegalStateException if no lease is held
@@ -147,6 +157,8 @@ public final class LogSlice implements AutoCloseable {
             return;
         }
         other.take(held(), index, length, baseOffset, nextOffset);
+        other.source = source;
+        other.origin = origin;
         mapping = null;
         forget();
     }

@@ -6,6 +6,7 @@ import io.tidemark.log.core.StoreClock;
 import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
@@ -108,7 +109,8 @@ public final class LogStore implements AutoCloseable {
         this.directory = directory;
         this.fileSystem = fileSystem;
         this.lock = lock;
-        final MappingCache cache = new MappingCache(config.mappingsMax(), config.indexMemoryBytes());
+        final MappingCache cache =
+                new MappingCache(config.mappingsMax(), config.indexMemoryBytes(), fileSystem.canMap(directory));
         this.directories = new LogDirectories(fileSystem, directory);
         this.reserve = new DiskReserve(fileSystem, directory, config.reserveOn(fileSystem, directory));
         this.storeMetadata = new StoreMetadata(
@@ -160,9 +162,10 @@ public final class LogStore implements AutoCloseable {
         Objects.requireNonNull(epochClock, "epochClock");
         Objects.requireNonNull(nanoClock, "nanoClock");
         JvmFlags.require();
-        final Closeable lock = StoreLock.take(fileSystem, dir);
+        final FileSystem files = WindowsFileSystem.adapt(fileSystem);
+        final Closeable lock = StoreLock.take(files, dir);
         try {
-            final LogStore store = new LogStore(dir, config, fileSystem, epochClock, nanoClock, lock);
+            final LogStore store = new LogStore(dir, config, files, epochClock, nanoClock, lock);
             store.removal.cleanUpAtStartup();
             return store;
         } catch (final IOException | StorageException e) {
@@ -186,7 +189,7 @@ public final class LogStore implements AutoCloseable {
         return open(
                 dir,
                 LogStoreConfig.defaults(),
-                new DryRunFileSystem(new SystemFileSystem()),
+                new DryRunFileSystem(WindowsFileSystem.adapt(new SystemFileSystem())),
                 SystemEpochClock.INSTANCE,
                 SystemNanoClock.INSTANCE);
     }

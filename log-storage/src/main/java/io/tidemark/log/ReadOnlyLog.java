@@ -3,6 +3,7 @@ package io.tidemark.log;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.StandaloneLogRunner;
@@ -38,8 +39,9 @@ public final class ReadOnlyLog implements AutoCloseable {
     ReadOnlyLog(FileSystem fileSystem, Path directory, NanoClock clock) {
         this.directory = Objects.requireNonNull(directory, "dir");
         this.clock = clock;
-        reader = new DirectoryReader(fileSystem, directory, StandaloneLogRunner.STANDALONE);
-        positions = new PositionsFile(fileSystem, directory);
+        final FileSystem files = WindowsFileSystem.adapt(fileSystem);
+        reader = new DirectoryReader(files, directory, StandaloneLogRunner.STANDALONE);
+        positions = new PositionsFile(files, directory);
         // Rejects a directory without a log, and records the log's id.
         reader.startOffset();
     }

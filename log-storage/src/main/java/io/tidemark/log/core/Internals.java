@@ -54,7 +54,7 @@ public abstract class Internals {
     public abstract void take(
             LogSlice slice, MappedFile mapping, int index, int length, long baseOffset, long nextOffset);
 
-    public abstract void rememberSource(LogSlice slice, Segment segment);
+    public abstract void rememberSource(LogSlice slice, Segment segment, int origin);
 
     public abstract int positionAfter(LogSlice slice, Segment segment, long fromOffset);
 

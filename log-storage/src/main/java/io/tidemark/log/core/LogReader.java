@@ -13,6 +13,7 @@ import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
@@ -23,10 +24,12 @@ import org.agrona.DirectBuffer;
 
 /**
  * Reads from one view of a log and discards the result after a concurrent truncation, so that stale bytes are never
- * reported as corruption. Thread-safe and allocation-free.
+ * reported as corruption. Thread-safe, and allocation-free where files are mapped.
  */
 public final class LogReader {
     private static final int WALK_BYTES = 1 << 20;
+    /** An idle tail keeps its last copy. */
+    private static final int COPIED_WALK_BYTES = 64 << 10;
 
     private final LogState state;
 
@@ -91,7 +94,8 @@ public final class LogReader {
             }
             final long limit = isFlushedOnly ? state.flushedOffset() : Long.MAX_VALUE;
             try {
-                final boolean isFound = read(position.offset(), WALK_BYTES, limit, into);
+                final int maxBytes = state.files().cache().canMap() ? WALK_BYTES : COPIED_WALK_BYTES;
+                final boolean isFound = read(position.offset(), maxBytes, limit, into);
                 if (state.view().generation() == generation) {
                     return isFound;
                 }
@@ -185,7 +189,7 @@ public final class LogReader {
         final DirectBuffer buffer = mapping.buffer();
         // A writer may have opened the segment and appended since this read-only mapping was acquired.
         final int size = Math.min(segment.size(), buffer.capacity());
-        final long target = from + (long) maxBytes;
+        final long target = from + (long) (buffer instanceof FileView view ? view.limit(maxBytes) : maxBytes);
         int at = from;
         long nextOffset = Log.NO_OFFSET;
         // Skip ahead by the index and scan only the last interval.
@@ -208,8 +212,15 @@ public final class LogReader {
         if (at == from) {
             return false;
         }
-        Internals.get().take(into, mapping, from, at - from, BatchDescriptor.baseOffset(buffer, from), nextOffset);
-        Internals.get().rememberSource(into, segment);
+        final long baseOffset = BatchDescriptor.baseOffset(buffer, from);
+        if (buffer instanceof FileView view) {
+            Internals.get().take(into, view.lease(from, at - from), 0, at - from, baseOffset, nextOffset);
+            Internals.get().rememberSource(into, segment, from);
+            mapping.release();
+        } else {
+            Internals.get().take(into, mapping, from, at - from, baseOffset, nextOffset);
+            Internals.get().rememberSource(into, segment, 0);
+        }
         return true;
     }
 

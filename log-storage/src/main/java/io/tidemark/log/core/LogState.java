@@ -13,6 +13,8 @@ import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.checkpoint.TruncationHistory;
+import io.tidemark.log.io.FileInUseException;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.retention.RetentionRules;
@@ -188,6 +190,10 @@ public final class LogState {
 
     /** Returns the error for a lack of file descriptors, which does not fail the log. */
     DiskFullException noDescriptor(String what, Throwable cause) {
+        final Throwable reason = cause instanceof NoDescriptorException ? cause : cause.getCause();
+        if (reason instanceof FileInUseException) {
+            return new DiskFullException(what + ": log=" + partition + ": " + reason.getMessage(), cause);
+        }
         return new DiskFullException(
                 what + ", out of file descriptors: log=" + partition + ", directory=" + logDir.directory()
                         + "; close some files or raise the limit (ulimit -n), then try again",

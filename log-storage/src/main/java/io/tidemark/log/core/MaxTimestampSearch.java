@@ -7,6 +7,7 @@ import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.TimeIndex;
@@ -120,8 +121,9 @@ final class MaxTimestampSearch {
         if (BatchDescriptor.recordCount(buffer, at) == 0) {
             return;
         }
+        final DirectBuffer batch = FileView.batchAt(buffer, at, (int) BatchDescriptor.sizeInBytes(buffer, at));
         try {
-            SharedRecordStreams.find(buffer, at, (int) BatchDescriptor.sizeInBytes(buffer, at), (offset, time) -> {
+            SharedRecordStreams.find(batch, 0, batch.capacity(), (offset, time) -> {
                 offer(offset, time);
                 return false;
             });

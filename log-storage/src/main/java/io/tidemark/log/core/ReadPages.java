@@ -4,6 +4,7 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import org.agrona.DirectBuffer;
@@ -37,6 +38,9 @@ public final class ReadPages {
                 return false;
             }
             try {
+                if (segment.isCopied()) {
+                    return segment.wasLoaded(fromOffset);
+                }
                 final int size = Math.min(segment.size(), mapping.buffer().capacity());
                 final int from = findIfResident(mapping, segment.scanStart(fromOffset), fromOffset, size);
                 if (from < size) {
@@ -88,7 +92,9 @@ public final class ReadPages {
         try (LogSlice first = new LogSlice()) {
             // Only one batch: a full read seeks to its end first, which defeats the kernel's read-ahead.
             if (reader.read(fromOffset, 1, Long.MAX_VALUE, first)) {
-                touchFrom(state.view(), first.baseOffset(), maxBytes);
+                final LogView view = state.view();
+                touchFrom(view, first.baseOffset(), maxBytes);
+                view.segment(view.floor(fromOffset)).markLoaded(fromOffset);
             }
         } catch (final InternalError e) {
             throw state.unreadable("fromOffset=" + fromOffset, e);
@@ -105,7 +111,8 @@ public final class ReadPages {
                 final int size = Math.min(segment.size(), buffer.capacity());
                 final int from = segment.positionOf(buffer, offset, size);
                 if (from < size) {
-                    touch(buffer, from, readBytes(buffer, from, maxBytes, size));
+                    final int limit = buffer instanceof FileView file ? file.limit(maxBytes) : maxBytes;
+                    touch(buffer, from, readBytes(buffer, from, limit, size));
                 }
             }
         } catch (final StorageException e) {

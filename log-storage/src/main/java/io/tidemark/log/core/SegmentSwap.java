@@ -45,6 +45,7 @@ final class SegmentSwap {
             } else {
                 logDir.fileSystem().syncDirectory(logDir.directory());
             }
+            sources.get(0).suspendReads();
             logDir.fileSystem().rename(copy, cleaned.path());
             isRenamed = true;
         } catch (final NoSpaceException | NoDescriptorException e) {
@@ -61,6 +62,7 @@ final class SegmentSwap {
                         marker,
                         sources.stream().skip(1).map(Segment::baseOffset).toList());
         state.replaceSegments(sources.size(), cleaned);
+        sources.forEach(Segment::endReads);
         try {
             state.removal().removeExpired();
         } catch (final NoDescriptorException e) {

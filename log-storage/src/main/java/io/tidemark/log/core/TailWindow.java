@@ -47,7 +47,9 @@ public final class TailWindow {
     private final UnsafeBuffer copy = new UnsafeBuffer(bytes);
     private @Nullable MappedFile mapping;
     private @Nullable VerifiedBytes verified;
-    /** Positions in the segment. */
+    /** The position in the segment at which the mapping begins. */
+    private int origin;
+    /** Indexes in the mapping. */
     private int start;
 
     private int readEnd;
@@ -61,10 +63,11 @@ public final class TailWindow {
     private volatile boolean isAbandoned;
 
     /** Places an empty window before the batches of a read. Takes a lease, while the caller still holds its own. */
-    public void begin(MappedFile file, VerifiedBytes verifiedBytes, int from, int to) {
+    public void begin(MappedFile file, VerifiedBytes verifiedBytes, int position, int from, int to) {
         clear();
         mapping = file;
         verified = verifiedBytes;
+        origin = position;
         start = from;
         readEnd = to;
         retain();
@@ -79,6 +82,7 @@ public final class TailWindow {
         return length;
     }
 
+    /** Returns where an index of the buffer is in the slice that was read. */
     public int positionOf(int index) {
         return start + index;
     }
@@ -111,7 +115,7 @@ public final class TailWindow {
         final int size = batch.wrap(file, start, readEnd - start).sizeInBytes();
         final int wanted = Math.min(Math.max(size, stepBytes), readEnd - start);
         stepBytes = Math.min(2 * stepBytes, STEP_BYTES_MAX);
-        final int trusted = isInPlace ? known.endOf(start) - start : 0;
+        final int trusted = isInPlace ? known.endOf(origin + start) - (origin + start) : 0;
         if (trusted >= size) {
             showMapped(file, Math.min(wanted, trusted));
             return true;
@@ -122,7 +126,7 @@ public final class TailWindow {
         } else {
             showCopy(file, Math.min(wanted, Math.max(size, COPY_STEP_BYTES_MAX)), batch);
         }
-        known.add(start, start + length);
+        known.add(origin + start, origin + start + length);
         return true;
     }
 
@@ -251,6 +255,7 @@ public final class TailWindow {
         }
         mapping = null;
         verified = null;
+        origin = 0;
         start = 0;
         readEnd = 0;
         length = 0;

@@ -9,6 +9,7 @@ import io.tidemark.log.TimestampType;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.TimeIndex;
@@ -62,7 +63,7 @@ final class TimestampSearch {
             while (at < size && BatchDescriptor.baseOffset(buffer, at) < endOffset) {
                 final int bytes = segment.batchSizeAt(buffer, at, size);
                 if (BatchDescriptor.maxTimestamp(buffer, at) >= timestamp) {
-                    final long found = inBatch(segment, buffer, at, bytes);
+                    final long found = inBatch(segment, FileView.batchAt(buffer, at, bytes), at, bytes);
                     if (found != Log.NO_OFFSET) {
                         return found;
                     }
@@ -78,17 +79,17 @@ final class TimestampSearch {
     private long inBatch(Segment segment, DirectBuffer buffer, int at, int bytes) {
         final long start = view.startOffset();
         try {
-            final RecordBatch batch = new RecordBatch().wrap(buffer, at, bytes);
+            final RecordBatch batch = new RecordBatch().wrap(buffer, 0, bytes);
             if (batch.timestampType() == TimestampType.APPEND_TIME
                     && batch.recordCount() == batch.nextOffset() - batch.baseOffset()) {
                 return Math.max(batch.baseOffset(), start);
             }
             final long found =
-                    SharedRecordStreams.find(buffer, at, bytes, (offset, time) -> time >= timestamp && offset >= start);
+                    SharedRecordStreams.find(buffer, 0, bytes, (offset, time) -> time >= timestamp && offset >= start);
             return found < 0 ? Log.NO_OFFSET : found;
         } catch (final MissingCodecException e) {
             // Without the codec, return the batch start, so that the reader misses nothing.
-            return Math.max(BatchDescriptor.baseOffset(buffer, at), start);
+            return Math.max(BatchDescriptor.baseOffset(buffer, 0), start);
         } catch (final InvalidBatchException e) {
             throw new CorruptLogException(
                     "records cannot be parsed: file=" + segment.path() + ", position=" + at + ", problem="

@@ -182,6 +182,27 @@ public interface FileSystem {
     }
 
     /**
+     * Tests whether logs may map their segments. That needs sparse files, and mapped files that can be truncated and
+     * deleted. Otherwise logs write with system calls, and readers get copies.
+     *
+     * @param directory an existing directory
+     * @return true by default, except on Windows
+     */
+    default boolean canMap(Path directory) {
+        return !isWindows();
+    }
+
+    /**
+     * Returns whether Windows's rules for open files and directories apply. A store then uses this file system through
+     * {@link WindowsFileSystem}.
+     *
+     * @return false by default
+     */
+    default boolean isWindows() {
+        return false;
+    }
+
+    /**
      * Returns how many more files the process can keep open and mapped while leaving enough for its other work.
      *
      * @return a negative number if that many should be closed; {@link Integer#MIN_VALUE}, the default, if unknown

@@ -37,13 +37,22 @@ public final class MappedFile {
      * @param unmap called once, by the thread that releases the last reference
      */
     public MappedFile(ByteBuffer bytes, Runnable unmap) {
-        this(bytes, unmap, () -> false);
+        this(bytes, new UnsafeBuffer(bytes), unmap, () -> false);
     }
 
-    private MappedFile(ByteBuffer bytes, Runnable unmap, BooleanSupplier isEvicted) {
+    /**
+     * Returns a lease on a buffer that stands for a file that is not mapped. Its {@link #newView()} is empty.
+     *
+     * @param release called once, by the thread that releases the last reference
+     */
+    public static MappedFile standingFor(UnsafeBuffer buffer, Runnable release) {
+        return new MappedFile(ByteBuffer.allocate(0), buffer, release, () -> true);
+    }
+
+    private MappedFile(ByteBuffer bytes, UnsafeBuffer buffer, Runnable unmap, BooleanSupplier isEvicted) {
         this.isEvicted = isEvicted;
         this.bytes = bytes;
-        this.buffer = new UnsafeBuffer(bytes);
+        this.buffer = buffer;
         this.unmap = unmap;
     }
 
@@ -80,7 +89,7 @@ public final class MappedFile {
      * reference, and is not {@linkplain #isResident resident} while the condition is true.
      */
     public MappedFile evictedWhen(BooleanSupplier condition) {
-        return new MappedFile(bytes, this::release, condition);
+        return new MappedFile(bytes, buffer, this::release, condition);
     }
 
     /** Acquires a reference, or returns false if the file is already unmapped. */

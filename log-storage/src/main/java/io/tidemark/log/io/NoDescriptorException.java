@@ -3,7 +3,7 @@ package io.tidemark.log.io;
 import java.io.IOException;
 
 /** Thrown when a file or directory cannot be opened because no file descriptor is free. The call had no effect. */
-public final class NoDescriptorException extends IOException {
+public sealed class NoDescriptorException extends IOException permits FileInUseException {
     private static final long serialVersionUID = 1L;
 
     /**

@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -14,6 +15,8 @@ import java.nio.file.StandardOpenOption;
  * may have been freed since. Other causes are ruled out instead. A failed fsync is never classified.
  */
 final class OsErrors {
+    static final boolean IS_WINDOWS = File.separatorChar == '\\';
+
     /** Another thread may free a descriptor between a failed open and the probe. */
     private static final int OPEN_ATTEMPTS = 16;
 
@@ -33,7 +36,7 @@ final class OsErrors {
             try {
                 return opener.open();
             } catch (final FileSystemException e) {
-                if (!isUnspecific(e) || attempt == OPEN_ATTEMPTS) {
+                if (IS_WINDOWS || !isUnspecific(e) || attempt == OPEN_ATTEMPTS) {
                     throw e;
                 }
                 if (lacksDescriptors()) {
@@ -79,6 +82,8 @@ final class OsErrors {
                         && Files.isDirectory(parent)
                         && Files.isWritable(parent)
                         && parent.toFile().getTotalSpace() > 0
+                        // A sharing violation looks the same. The usable space of Windows does reflect quotas.
+                        && (!IS_WINDOWS || parent.toFile().getUsableSpace() < NEARLY_FULL_BYTES)
                 ? noSpace(path, e)
                 : e;
     }

@@ -28,6 +28,10 @@ public final class SystemFileSystem implements FileSystem {
             Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
 
     private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
+    /** Types that have no sparse files, or may have none, so that a mapping would allocate a whole segment. */
+    private static final Set<String> NOT_SPARSE =
+            Set.of("hfs", "hfsplus", "exfat", "vfat", "msdos", "msdosfs", "fuseblk", "smbfs", "cifs", "smb3");
+
     private static final ProcessLimits LIMITS = new ProcessLimits(Path.of("/proc"));
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
@@ -43,7 +47,8 @@ public final class SystemFileSystem implements FileSystem {
             case CREATE_NEW -> CREATE_NEW;
         };
         try {
-            return new ChannelHandle(path, mode, OsErrors.open(path, () -> FileChannel.open(path, options)));
+            final FileChannel channel = OsErrors.open(path, () -> FileChannel.open(path, options));
+            return isWindows() ? new WindowsHandle(path, mode, channel) : new ChannelHandle(path, mode, channel);
         } catch (final IOException e) {
             throw OsErrors.ofCreate(path, e);
         }
@@ -65,11 +70,25 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public boolean isCopyOnWrite(Path directory) {
+        return COPY_ON_WRITE.contains(typeOf(directory));
+    }
+
+    @Override
+    public boolean canMap(Path directory) {
+        return !isWindows() && !NOT_SPARSE.contains(typeOf(directory));
+    }
+
+    @Override
+    public boolean isWindows() {
+        return OsErrors.IS_WINDOWS;
+    }
+
+    private static String typeOf(Path directory) {
         try {
-            return COPY_ON_WRITE.contains(Files.getFileStore(directory).type());
+            return Files.getFileStore(directory).type();
         } catch (final IOException e) {
             // There is no mount table, as in a chroot.
-            return false;
+            return "";
         }
     }
 
@@ -122,6 +141,10 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
+        if (isWindows()) {
+            WindowsFileSystem.adapt(this).syncDirectory(directory);
+            return;
+        }
         // Unlike a FileChannel, this channel ignores interrupts. Its fsync runs on the calling thread.
         try (AsynchronousFileChannel channel =
                 OsErrors.open(directory, () -> AsynchronousFileChannel.open(directory, StandardOpenOption.READ))) {

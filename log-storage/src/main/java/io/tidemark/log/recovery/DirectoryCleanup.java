@@ -1,5 +1,6 @@
 package io.tidemark.log.recovery;
 
+import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
@@ -35,7 +36,7 @@ final class DirectoryCleanup {
             if (SegmentFileName.baseOffset(name, SegmentFileName.LOG) >= 0) {
                 logs.add(path);
             } else if (isLeftOver(name) && !cleanup.isPending(path)) {
-                fileSystem.delete(path);
+                deleteLeftOver(path);
             }
         }
         for (final Path path : entries) {
@@ -45,6 +46,17 @@ final class DirectoryCleanup {
             }
         }
         return logs;
+    }
+
+    private void deleteLeftOver(Path path) throws IOException {
+        try {
+            logDir.fileSystem().delete(path);
+        } catch (final FileInUseException e) {
+            if (!path.toString().endsWith(SegmentFileName.DELETED)) {
+                throw e;
+            }
+            cleanup.add(path, List.of(), isLeased -> logDir.fileSystem().delete(path));
+        }
     }
 
     private boolean isLeftOver(String name) {

@@ -1,5 +1,6 @@
 package io.tidemark.log.segment;
 
+import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoDescriptorException;
 import java.io.IOException;
@@ -84,19 +85,24 @@ public final class DeferredFileCleanup {
             return 0;
         }
         int count = 0;
+        final Map<Path, Entry> inUse = new LinkedHashMap<>();
         for (final Iterator<Map.Entry<Path, Entry>> all = entries.entrySet().iterator(); all.hasNext(); ) {
             final Map.Entry<Path, Entry> next = all.next();
             if (next.getKey().startsWith(directory) && next.getValue().isFree()) {
                 all.remove();
-                count++;
                 try {
                     next.getValue().action.run(false);
+                    count++;
+                } catch (final FileInUseException e) {
+                    inUse.put(next.getKey(), next.getValue());
                 } catch (final NoDescriptorException e) {
+                    entries.putAll(inUse);
                     entries.put(next.getKey(), next.getValue());
                     throw e;
                 }
             }
         }
+        entries.putAll(inUse);
         return count;
     }
 
@@ -105,7 +111,11 @@ public final class DeferredFileCleanup {
         for (final Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
             final Entry next = all.next();
             all.remove();
-            next.action.run(!next.isFree());
+            try {
+                next.action.run(!next.isFree());
+            } catch (final FileInUseException e) {
+                // The file's suffix or marker makes the next start finish the action.
+            }
         }
     }
 }

@@ -10,6 +10,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * share. Leases survive eviction. Thread-safe; no segment lock is taken while the cache lock is held.
  */
 public final class MappingCache {
+    /** The most that a read copies, unless its first batch is larger. It fits the smallest region of G1. */
+    static final int COPY_BYTES_MAX = 1_000_000;
+
+    private static final int COPY_BYTES_MIN = 16 << 10;
+    /** While open slices hold this much, reads copy only {@link #COPY_BYTES_MIN}. */
+    private static final int COPIED_BYTES_MAX = 8 << 20;
+
     private static final int ENLARGED_PART = 8;
     private static final int ENLARGED_BYTES_MAX = 1 << 30;
 
@@ -21,10 +28,18 @@ public final class MappingCache {
     private final ArrayDeque<ChannelWriter> channelWriters = new ArrayDeque<>();
 
     private final AtomicLong enlargedSegments = new AtomicLong();
+    private final boolean canMap;
+    private final AtomicLong copiedBytes = new AtomicLong();
     private volatile boolean isEnlarging;
     private int ticks;
 
     public MappingCache(int mappingsMax, long indexBytesMax) {
+        this(mappingsMax, indexBytesMax, true);
+    }
+
+    /** Unless {@code canMap}, the limit on mappings applies to the files that are open for readers. */
+    public MappingCache(int mappingsMax, long indexBytesMax, boolean canMap) {
+        this.canMap = canMap;
         this.mappingsMax = mappingsMax;
         this.indexBytesMax = indexBytesMax;
         this.memory = new IndexMemory(indexBytesMax);
@@ -32,6 +47,18 @@ public final class MappingCache {
 
     public IndexMemory memory() {
         return memory;
+    }
+
+    public boolean canMap() {
+        return canMap;
+    }
+
+    void addCopiedBytes(int bytes) {
+        copiedBytes.addAndGet(bytes);
+    }
+
+    int copyBytesMax() {
+        return (int) Math.max(COPY_BYTES_MIN, Math.min(COPY_BYTES_MAX, COPIED_BYTES_MAX - copiedBytes.get()));
     }
 
     ChannelWriter takeChannelWriter() {

@@ -12,6 +12,7 @@ import io.tidemark.log.io.MappedFile;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * A file of batches and its two indexes. It is mapped on demand, and the file stays open only while active or
  * unflushed. Bytes at or beyond {@link #size()} are not part of it. Thread-safe unless stated otherwise; the monitor
  * guards changes to the mapping, indexes and handle.
+ *
+ * <p>Where files are not mapped, the mapping is empty and only counts leases, and each reader gets a {@link FileView}.
  */
 public final class Segment {
     private static final VarHandle SIZE;
@@ -40,6 +43,8 @@ public final class Segment {
     private final SegmentFile file;
     private final SegmentIndexes indexes;
     private final VerifiedBytes verified;
+    /** Null if the file is mapped. */
+    private final @Nullable SegmentSource source;
 
     @SuppressWarnings("UnusedVariable") // by SIZE
     private int size;
@@ -79,6 +84,7 @@ public final class Segment {
         this.indexes = new SegmentIndexes(this, directory, index, times);
         this.verified = new VerifiedBytes(size);
         this.sealed = sealed;
+        this.source = directory.cache().canMap() ? null : new SegmentSource(this, directory.fileSystem());
     }
 
     public static Segment empty(SegmentDirectory directory, long baseOffset) {
@@ -146,7 +152,7 @@ public final class Segment {
             final MappedFile current = mapping;
             if (current != null && current.tryRetain()) {
                 lastUsed = directory.cache().tick();
-                return current;
+                return source == null ? current : MappedFile.standingFor(new FileView(this, source), current::release);
             }
             if (!mapOnDemand()) {
                 return null;
@@ -175,13 +181,13 @@ public final class Segment {
         if (retired) {
             return false;
         }
-        if (mapping == null) {
+        if (mapping == null && source != null) {
+            mapping = emptyMapping(source);
+        } else if (mapping == null) {
             try (FileHandle opened = directory.fileSystem().open(path(), OpenMode.READ)) {
                 final int bytes = size();
                 if (opened.size() < bytes) {
-                    throw new CorruptLogException("segment file is shorter than expected: file=" + path()
-                            + ", sizeBytes=" + opened.size() + ", expectedBytes=" + bytes
-                            + "; restore the file or fetch the log from another replica");
+                    throw tooShort(path(), opened.size(), bytes);
                 }
                 mapping = opened.map(bytes, false);
                 isWritable = false;
@@ -192,11 +198,42 @@ public final class Segment {
         return true;
     }
 
+    private static MappedFile emptyMapping(SegmentSource source) {
+        return new MappedFile(ByteBuffer.allocate(0), source::rest);
+    }
+
+    static CorruptLogException tooShort(Path file, long sizeBytes, int expectedBytes) {
+        return new CorruptLogException("segment file is shorter than expected: file=" + file + ", sizeBytes="
+                + sizeBytes + ", expectedBytes=" + expectedBytes
+                + "; restore the file or fetch the log from another replica");
+    }
+
+    /** Whether readers get copies of the file's bytes instead of its mapping. */
+    public boolean isCopied() {
+        return source != null;
+    }
+
+    /** Records that a read from an offset will find its pages cached, which only a mapping could tell. */
+    public void markLoaded(long offset) {
+        if (source != null) {
+            source.loadedOffset = offset;
+        }
+    }
+
+    public boolean wasLoaded(long offset) {
+        return source != null && source.loadedOffset == offset;
+    }
+
+    /** Returns the mapping for a writer, which is empty if the file is not mapped. */
+    MappedFile mapForAppend(FileHandle open, int capacity) throws IOException {
+        return source == null ? open.map(capacity, true) : emptyMapping(source);
+    }
+
     /** Installs the writer's mapping, taking over the caller's reference, and protects it from eviction. */
     synchronized void pin(MappedFile writable) {
         final MappedFile before = mapping;
         mapping = writable;
-        isWritable = true;
+        isWritable = source == null;
         pinned = true;
         if (before != null) {
             before.release();
@@ -210,12 +247,35 @@ public final class Segment {
         if (size() > 0) {
             indexes.maxTimestamp();
             mapOnDemand();
+            if (source != null) {
+                source.hold();
+            }
         }
         held = true;
     }
 
+    /**
+     * Closes the file from which readers copy, because Windows cannot replace an open file. They wait for {@link
+     * #endReads()} or {@link #cancelHold()}.
+     */
+    public void suspendReads() {
+        if (source != null) {
+            source.suspend();
+        }
+    }
+
+    /** Closes the file from which readers copy for good. The log must be closed or have a view without this segment. */
+    public void endReads() {
+        if (source != null) {
+            source.end();
+        }
+    }
+
     /** Reverts {@link #hold()} on a closed segment that keeps its file after all. */
     public void cancelHold() {
+        if (source != null) {
+            source.cancelHold();
+        }
         synchronized (this) {
             held = false;
         }
@@ -287,6 +347,7 @@ public final class Segment {
             }
             indexes.giveBack(leased);
         }
+        endReads();
         directory.cache().remove(this);
         if (dropped != null) {
             dropped.release();
@@ -294,7 +355,8 @@ public final class Segment {
         if (open != null) {
             open.close();
         }
-        leased.removeIf(MappedFile::isUnmapped);
+        // A reader that copies has lost the file, so only the indexes wait for it.
+        leased.removeIf(lease -> source != null || lease.isUnmapped());
         return leased;
     }
 

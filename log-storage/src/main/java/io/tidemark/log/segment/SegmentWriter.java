@@ -84,6 +84,9 @@ public final class SegmentWriter {
     private final int initialSize;
 
     private final boolean isCopyOnWrite;
+    /** Whether the mapping may be written. On a copy-on-write file system, any write can run out of space. */
+    private final boolean canStore;
+
     private final Settings settings;
     private final IndexBuilder index;
     private volatile int allocated;
@@ -123,16 +126,15 @@ public final class SegmentWriter {
         this.segment = segment;
         this.settings = settings;
         isCopyOnWrite = settings.reserve().isCopyOnWrite();
-        isStoring = !isCopyOnWrite;
+        canStore = !isCopyOnWrite && !segment.isCopied();
+        isStoring = canStore;
         final int size = segment.size();
         capacity = Math.max(settings.segmentBytes(), size);
         // First, because it keeps the indexes from being dropped.
         file = segment.openForAppend();
         if (file.size() < size) {
             // The mapping would make it as long as before, with zeros where batches were.
-            throw new CorruptLogException("segment file is shorter than expected: file=" + segment.path()
-                    + ", sizeBytes=" + file.size() + ", expectedBytes=" + size
-                    + "; restore the file or fetch the log from another replica");
+            throw Segment.tooShort(segment.path(), file.size(), size);
         }
         final OffsetIndex existing = segment.index();
         final long last = existing.floorByPosition(Integer.MAX_VALUE);
@@ -140,7 +142,7 @@ public final class SegmentWriter {
         index = new IndexBuilder(
                 existing, segment.times(), segment.baseOffset(), settings.indexIntervalBytes(), size - indexed);
         gatherer = gathers() ? new ChannelWriter() : null;
-        mapping = file.map(capacity, true);
+        mapping = segment.mapForAppend(file, capacity);
         buffer = mapping.buffer();
         allocated = size;
         initialSize = size;
@@ -295,8 +297,7 @@ public final class SegmentWriter {
     }
 
     private boolean chooseMapping(int length) {
-        // On a copy-on-write file system any write can run out of space, so none uses the mapping.
-        if (length >= WRITTEN_MIN || isCopyOnWrite || settings.isGathering()) {
+        if (length >= WRITTEN_MIN || !canStore || settings.isGathering()) {
             return false;
         }
         final int fsyncs = segment.fsyncs();

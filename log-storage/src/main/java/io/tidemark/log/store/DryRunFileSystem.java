@@ -76,6 +76,11 @@ public final class DryRunFileSystem implements FileSystem {
     }
 
     @Override
+    public boolean canMap(Path directory) {
+        return real.canMap(directory);
+    }
+
+    @Override
     public String bootId() {
         return real.bootId();
     }

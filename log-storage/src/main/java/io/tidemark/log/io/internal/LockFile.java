@@ -1,6 +1,7 @@
 package io.tidemark.log.io.internal;
 
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -18,6 +19,12 @@ import org.jspecify.annotations.Nullable;
  * choose the same byte.
  */
 public final class LockFile implements Closeable {
+    /** Locks on Windows belong to a handle and forbid reads of the range, so only one distant byte is locked. */
+    private static final boolean IS_WINDOWS = File.separatorChar == '\\';
+
+    private static final long FIRST_BYTE = IS_WINDOWS ? Integer.MAX_VALUE - 1 : 0;
+    private static final long BYTES = IS_WINDOWS ? 1 : Long.MAX_VALUE;
+
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;
 
@@ -66,11 +73,13 @@ public final class LockFile implements Closeable {
                 ? AsynchronousFileChannel.open(file, StandardOpenOption.READ)
                 : AsynchronousFileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
-            return channel.tryLock(0, Long.MAX_VALUE, isShared) != null;
+            return channel.tryLock(FIRST_BYTE, BYTES, isShared) != null;
         } catch (OverlappingFileLockException heldWithoutGuard) {
             // Held through a link in another directory, or by other code. Closing the descriptor would release that
             // lock, so it is leaked. Unlike a FileChannel, this channel is not closed by the garbage collector.
-            channel = null;
+            if (!IS_WINDOWS) {
+                channel = null;
+            }
             return false;
         }
     }
