@@ -1,23 +1,18 @@
 package io.tidemark.coordination;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.coordination.spi.LocalUri;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 
 /** Opens a {@link Coordination}, selecting the back end by URI scheme. */
 public final class Coordinations {
-    /** Characters that a file name may have and a URI's path may not. */
-    private static final Pattern UNQUOTED = Pattern.compile("[\\h\"<>\\[\\]^`{|}]|%(?!\\p{XDigit}{2})");
-
     private Coordinations() {}
 
     /**
@@ -31,13 +26,14 @@ public final class Coordinations {
     }
 
     /**
-     * Parses a URI as {@link #open(String, CoordinationConfig)} does. A {@code local:} path may contain spaces.
+     * Parses a URI as {@link #open(String, CoordinationConfig)} does. A {@code local:} path may contain spaces, and on
+     * Windows it may be written as {@code local:C:\data}.
      *
      * @throws IllegalArgumentException if the string is not a URI
      */
     public static URI parse(String uri) {
         try {
-            return new URI(uri.equals("local:") ? "local:memory" : quoteLocalPath(uri));
+            return new URI(uri.equals("local:") ? "local:memory" : LocalUri.quote(uri));
         } catch (URISyntaxException malformed) {
             throw new IllegalArgumentException("not a coordination URI: " + malformed.getReason()
                     + "; use a URI such as zk://host:2181/chroot or local:");
@@ -82,15 +78,6 @@ public final class Coordinations {
         }
         throw new IllegalArgumentException("no coordination back end serves this scheme: scheme=" + scheme + ", uri="
                 + withoutUserInfo(uri) + ", known=" + known + "; use a known scheme or add the back end's artifact");
-    }
-
-    private static String quoteLocalPath(String uri) {
-        if (!uri.toLowerCase(Locale.ROOT).startsWith("local:/")) {
-            return uri;
-        }
-        HexFormat percent = HexFormat.of().withPrefix("%");
-        return UNQUOTED.matcher(uri.strip())
-                .replaceAll(match -> percent.formatHex(match.group().getBytes(UTF_8)));
     }
 
     /** Avoids the context class loader, which in a container may not see the back ends. */

@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.SystemSeam;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -75,6 +76,8 @@ final class ArchitectureTest {
     static final ArchRule FILES_ARE_TOUCHED_IN_THE_SEAM = noClasses()
             .that()
             .doNotHaveFullyQualifiedName(SystemSeam.class.getName())
+            .and()
+            .doNotHaveFullyQualifiedName(DurableFiles.class.getName())
             .and()
             .haveNameNotMatching("io\\.tidemark\\.coordination\\.local\\.DiskDirectory.*")
             .should()

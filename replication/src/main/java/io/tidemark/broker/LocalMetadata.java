@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
@@ -25,7 +27,7 @@ final class LocalMetadata {
             return config.coordination();
         }
         Path directory = realPath(config.dataDirectory()).resolve(DIRECTORY);
-        String uri = "local:" + directory.toUri().getRawPath();
+        String uri = LocalUri.of(directory);
         Optional<String> clusterId = store.life().identity().clusterId();
         if (clusterId.isPresent() && !new SystemFileSystem().exists(directory.resolve(JOURNAL))) {
             throw new BrokerStartException("data directory belongs to a cluster whose metadata it does not hold:"
@@ -39,6 +41,9 @@ final class LocalMetadata {
     }
 
     private static String shellWord(String text) {
+        if (DurableFiles.IS_WINDOWS) {
+            return '"' + text + '"';
+        }
         return text.matches("[\\w/:.%-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 

@@ -6,6 +6,7 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
+import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.move.Store;
 import java.net.URI;
 import java.nio.file.Files;
@@ -66,14 +67,14 @@ public final class MetadataStore implements AutoCloseable {
             throw new IllegalArgumentException("a local store needs an absolute path here; for a broker with"
                     + " coordination=local: write local:/DATA_DIRECTORY/coordination");
         }
-        Path directory = Path.of(uri.getPath()).normalize();
+        Path directory = LocalUri.directory(uri).normalize();
         if (!Files.notExists(directory.resolve("coordination.journal"))) {
             return true;
         }
         if (Files.exists(directory.resolve("meta.properties"))) {
             throw new IllegalArgumentException("the path is a broker's data directory: uri=" + uri
-                    + "; for a broker with coordination=local: write local:"
-                    + directory.toUri().getRawPath() + "coordination");
+                    + "; for a broker with coordination=local: write "
+                    + LocalUri.of(directory.resolve("coordination")));
         }
         return false;
     }

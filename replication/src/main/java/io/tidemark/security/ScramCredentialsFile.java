@@ -1,17 +1,15 @@
 package io.tidemark.security;
 
 import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.security.internal.ScramUsers;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -20,8 +18,10 @@ import java.util.function.Function;
  * Edits the users in a broker's {@code sasl.credentials.file}. The file holds salted hashes, not passwords. Running
  * brokers reload it; connections that have already logged in stay open.
  *
- * <p>A change replaces the file atomically and leaves it readable only by its owner. Threads and processes may edit it
- * concurrently. All methods throw {@link IllegalArgumentException} if the file is malformed, and leave it unchanged.
+ * <p>A change replaces the file atomically and leaves it readable only by its owner; on Windows it gets the
+ * permissions of its directory. Threads and processes may edit it concurrently.
+ *
+ * <p>All methods throw {@link IllegalArgumentException} if the file is malformed, and leave it unchanged.
  */
 public final class ScramCredentialsFile {
 
@@ -95,19 +95,16 @@ public final class ScramCredentialsFile {
         // On POSIX systems, temporary files are created with mode 600.
         Path temporary = Files.createTempFile(directory, ".tidemark-", ".tmp");
         try {
-            Files.writeString(temporary, text, WRITE, SYNC);
+            Files.writeString(temporary, text);
             if (isPosix && Files.exists(target)) {
                 // After an edit by root, the broker must still be able to read the file.
                 Files.setOwner(temporary, Files.getOwner(target));
             }
-            Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.force(temporary);
+            DurableFiles.rename(temporary, target);
         } finally {
             Files.deleteIfExists(temporary);
         }
-        if (isPosix) {
-            try (FileChannel channel = FileChannel.open(directory, READ)) {
-                channel.force(true);
-            }
-        }
+        DurableFiles.forceDirectory(directory);
     }
 }

@@ -18,6 +18,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TlsMaterial;
 import io.tidemark.coordination.spi.TypedText;
@@ -122,6 +123,7 @@ class ReplicationArchitectureTest {
             .dependOnClassesThat(resideInAPackage("io.tidemark.coordination..")
                     .and(not(belongToAnyOf(
                             CoordinationException.class,
+                            DurableFiles.class,
                             Secret.class,
                             SystemSeam.class,
                             TlsMaterial.class,

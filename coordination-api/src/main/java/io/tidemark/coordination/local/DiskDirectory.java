@@ -1,12 +1,12 @@
 package io.tidemark.coordination.local;
 
-import java.io.FileOutputStream;
+import io.tidemark.coordination.spi.DurableFiles;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +32,7 @@ final class DiskDirectory implements StoreDirectory {
             Files.createDirectories(directory);
             Path parent = directory.getParent();
             if (parent != null) {
-                forceDirectory(parent);
+                DurableFiles.forceDirectory(parent);
             }
         }
         lock = LockFile.tryLock(directory.resolve(LOCK_FILE));
@@ -50,27 +50,24 @@ final class DiskDirectory implements StoreDirectory {
 
     @Override
     public Output create(String name) throws IOException {
-        return new DiskOutput(new FileOutputStream(directory.resolve(name).toFile()));
+        Path file = directory.resolve(name);
+        OutputStream stream = Files.newOutputStream(file);
+        try {
+            return new DiskOutput(stream, AsynchronousFileChannel.open(file, StandardOpenOption.WRITE));
+        } catch (IOException | RuntimeException | Error failed) {
+            stream.close();
+            throw failed;
+        }
     }
 
     @Override
     public void rename(String from, String to) throws IOException {
-        Files.move(
-                directory.resolve(from),
-                directory.resolve(to),
-                StandardCopyOption.ATOMIC_MOVE,
-                StandardCopyOption.REPLACE_EXISTING);
+        DurableFiles.rename(directory.resolve(from), directory.resolve(to));
     }
 
     @Override
     public void force() throws IOException {
-        forceDirectory(directory);
-    }
-
-    private static void forceDirectory(Path which) throws IOException {
-        try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(which, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        DurableFiles.forceDirectory(directory);
     }
 
     @Override
@@ -83,7 +80,11 @@ final class DiskDirectory implements StoreDirectory {
         }
     }
 
-    private record DiskOutput(FileOutputStream stream) implements Output {
+    /**
+     * Unlike a FileOutputStream, this stream lets Windows rename the open file. The channel is for the fsync, because
+     * only a channel issues F_FULLFSYNC on macOS. An interrupt closes neither.
+     */
+    private record DiskOutput(OutputStream stream, AsynchronousFileChannel channel) implements Output {
         @Override
         public void write(byte[] bytes) throws IOException {
             stream.write(bytes);
@@ -91,12 +92,14 @@ final class DiskDirectory implements StoreDirectory {
 
         @Override
         public void force() throws IOException {
-            stream.getFD().sync();
+            channel.force(true);
         }
 
         @Override
         public void close() throws IOException {
-            stream.close();
+            try (channel) {
+                stream.close();
+            }
         }
     }
 }

@@ -3,6 +3,7 @@ package io.tidemark.coordination.local;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -67,7 +68,7 @@ final class Journal implements AutoCloseable {
         }
         byte[] content = directory.read(FILE);
         JournalReader.Recovered found =
-                content == null ? recovered : JournalReader.read(directory.path() + "/" + FILE, content);
+                content == null ? recovered : JournalReader.read(directory.path() + File.separator + FILE, content);
         recovered = new JournalReader.Recovered(found.entries(), found.revision() + 1, found.openings() + 1);
         compact(recovered.revision(), recovered.entries().values());
     }

@@ -3,8 +3,8 @@ package io.tidemark.coordination.local;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationProvider;
+import io.tidemark.coordination.spi.LocalUri;
 import java.net.URI;
-import java.nio.file.Path;
 
 /**
  * The provider for {@code local:}, an in-memory store that is discarded with its only client, and {@code
@@ -24,8 +24,9 @@ public final class LocalCoordinationProvider implements CoordinationProvider {
 
     @Override
     public Coordination open(URI uri, CoordinationConfig config) {
-        LocalStore store =
-                MEMORY.equals(uri.getSchemeSpecificPart()) ? LocalStore.create() : LocalStore.open(directory(uri));
+        LocalStore store = MEMORY.equals(uri.getSchemeSpecificPart())
+                ? LocalStore.create()
+                : LocalStore.open(LocalUri.directory(uri));
         boolean connected = false;
         try {
             Coordination client = store.connect(config, store::close);
@@ -36,19 +37,5 @@ public final class LocalCoordinationProvider implements CoordinationProvider {
                 store.close();
             }
         }
-    }
-
-    private static Path directory(URI uri) {
-        String path = uri.getPath();
-        if (path == null
-                || !path.startsWith("/")
-                || path.equals("/")
-                || uri.getRawAuthority() != null
-                || uri.getRawQuery() != null
-                || uri.getRawFragment() != null) {
-            throw new IllegalArgumentException("a local: URI must have an absolute directory path or none: uri=" + uri
-                    + "; use local: or a URI such as local:/var/lib/tidemark/coordination");
-        }
-        return Path.of(path);
     }
 }

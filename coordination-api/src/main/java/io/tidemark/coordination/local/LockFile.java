@@ -1,5 +1,6 @@
 package io.tidemark.coordination.local;
 
+import io.tidemark.coordination.spi.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
@@ -47,7 +48,7 @@ final class LockFile implements Closeable {
         } catch (OverlappingFileLockException heldInThisJvm) {
             return false;
         } catch (IOException unsupported) {
-            // Not every file system can lock a directory. lockFile still detects a holder in this JVM.
+            // Windows and some file systems cannot lock a directory. lockFile still detects a holder in this JVM.
             return true;
         }
     }
@@ -59,7 +60,10 @@ final class LockFile implements Closeable {
         } catch (OverlappingFileLockException heldWithoutGuard) {
             // Held through a link in another directory, or by other code. Closing the descriptor would release that
             // lock, so it is leaked. Unlike a FileChannel, this channel is not closed by the garbage collector.
-            channel = null;
+            // On Windows a lock belongs to its handle, and a leaked handle would keep the directory from being deleted.
+            if (!DurableFiles.IS_WINDOWS) {
+                channel = null;
+            }
             return false;
         }
     }

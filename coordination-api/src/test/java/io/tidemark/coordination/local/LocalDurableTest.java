@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Persistence, locking and disk failures of a durable store. */
@@ -143,7 +144,10 @@ final class LocalDurableTest {
                     assertThrows(IllegalArgumentException.class, () -> Coordinations.open(uri, DIRECT));
             assertEquals(
                     "a local: URI must have an absolute directory path or none: uri=" + uri
-                            + "; use local: or a URI such as local:/var/lib/tidemark/coordination",
+                            + "; use local: or a URI such as local:"
+                            + (OS.WINDOWS.isCurrentOs()
+                                    ? "C:\\tidemark\\coordination"
+                                    : "/var/lib/tidemark/coordination"),
                     rejected.getMessage());
         }
     }

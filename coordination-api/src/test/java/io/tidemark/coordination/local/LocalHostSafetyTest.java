@@ -26,6 +26,8 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The durable store under second opens, interrupts and errors on its threads. */
@@ -34,6 +36,7 @@ final class LocalHostSafetyTest {
     Path root;
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads /proc/locks")
     void shouldKeepTheLockAfterRejectedOpens() throws IOException {
         Path data = root.resolve("data");
         LocalStore store = LocalStore.open(data);

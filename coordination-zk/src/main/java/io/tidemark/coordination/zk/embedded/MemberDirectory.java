@@ -1,8 +1,8 @@
 package io.tidemark.coordination.zk.embedded;
 
+import io.tidemark.coordination.spi.DurableFiles;
 import java.io.File;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,9 +51,7 @@ final class MemberDirectory {
         // ZooKeeper does not fsync the directories that it creates.
         Path created = directory.toAbsolutePath();
         for (int level = 0; level < 3 && created != null; level++, created = created.getParent()) {
-            try (FileChannel entries = FileChannel.open(created)) {
-                entries.force(true);
-            }
+            DurableFiles.forceDirectory(created);
         }
     }
 

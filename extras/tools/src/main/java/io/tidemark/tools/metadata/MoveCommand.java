@@ -2,12 +2,12 @@ package io.tidemark.tools.metadata;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataSnapshot;
 import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationOptions;
 import io.tidemark.tools.cli.Subcommand;
-import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -80,7 +80,7 @@ final class MoveCommand extends Subcommand implements Runnable {
 
     private void askBroker(MigrationOptions options) {
         terminal().err().println("asking the broker that has " + from.uri() + " open; its log shows the progress");
-        new LocalMoveRequest(Path.of(Coordinations.parse(from.uri()).getPath()))
+        new LocalMoveRequest(LocalUri.directory(Coordinations.parse(from.uri())))
                 .send(to.uri(), to.settings(), options.dryRun());
         out().println(
                         options.dryRun()
