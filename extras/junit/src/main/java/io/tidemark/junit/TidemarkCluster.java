@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.agrona.CloseHelper;
@@ -49,6 +50,9 @@ public final class TidemarkCluster
                 BeforeEachCallback,
                 AfterEachCallback,
                 ParameterResolver {
+    private static final int DELETE_ATTEMPTS_MAX = 40;
+    private static final long DELETE_PAUSE_NS = 50_000_000;
+
     private final int[] ports;
     private final int[] kafkaPorts;
     private final Map<String, String> settings;
@@ -272,10 +276,19 @@ public final class TidemarkCluster
         }
     }
 
+    /** Tries again for a moment, because on Windows a virus scanner that has a file open prevents its deletion. */
     private static void delete(Path root) throws IOException {
-        try (Stream<Path> files = Files.walk(root)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
+        for (int attempt = 1; ; attempt++) {
+            try (Stream<Path> files = Files.walk(root)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.deleteIfExists(file);
+                }
+                return;
+            } catch (IOException | UncheckedIOException inUse) {
+                if (attempt == DELETE_ATTEMPTS_MAX) {
+                    throw inUse;
+                }
+                LockSupport.parkNanos(DELETE_PAUSE_NS);
             }
         }
     }
