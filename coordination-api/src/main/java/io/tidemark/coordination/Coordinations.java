@@ -1,6 +1,5 @@
 package io.tidemark.coordination;
 
-
 import io.tidemark.coordination.spi.LocalUri;
 import java.net.URI;
 import java.net.URISyntaxException;

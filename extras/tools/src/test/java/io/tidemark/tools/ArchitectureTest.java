@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.log.io.internal.LockFile;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -40,8 +41,8 @@ final class ArchitectureTest {
             .that()
             .resideInAPackage(SYSTEM)
             .should()
-            .onlyDependOnClassesThat()
-            .resideInAnyPackage("java..", "org.jspecify..", SYSTEM);
+            .onlyDependOnClassesThat(
+                    resideInAnyPackage("java..", "org.jspecify..", SYSTEM).or(equivalentTo(DurableFiles.class)));
 
     // Tools use the public API and the metadata classes, not broker internals.
     @ArchTest

@@ -3,6 +3,7 @@ package io.tidemark.tools.soak;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
+import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Machine;
 import java.nio.file.Path;
@@ -78,6 +79,10 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (Machine.isWindows()) {
+            throw new CommandFailure("the soak does not run on Windows, because it pauses and stops processes with Unix"
+                    + " signals; run it on Linux, or use tidemark demo");
+        }
         Soak.Options options = options();
         Path root = (directory == null ? Directories.createTemporary("tidemark-soak-") : directory).toAbsolutePath();
         Directories.createEmpty(root);

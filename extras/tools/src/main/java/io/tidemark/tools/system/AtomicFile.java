@@ -1,11 +1,9 @@
 package io.tidemark.tools.system;
 
+import io.tidemark.coordination.spi.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 
 /** Replaces a file so that a failure leaves its previous content intact. */
@@ -31,10 +29,8 @@ public final class AtomicFile {
         Path temporary = Files.createTempFile(Objects.requireNonNull(file.getParent()), ".tidemark-", ".tmp");
         try {
             Files.write(temporary, content);
-            try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-                channel.force(true);
-            }
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.force(temporary);
+            DurableFiles.rename(temporary, file);
         } finally {
             Files.deleteIfExists(temporary);
         }

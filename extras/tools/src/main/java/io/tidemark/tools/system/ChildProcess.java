@@ -76,9 +76,9 @@ public final class ChildProcess {
         return start(command.name(), line, command.output());
     }
 
-    /** Starts an external program under the wrapper shell. */
+    /** Starts an external program under the wrapper shell. Windows has none, so there it survives a killed parent. */
     public static ChildProcess start(Program program) {
-        List<String> line = new ArrayList<>(List.of("sh", "-c", GUARD, "guard"));
+        List<String> line = new ArrayList<>(Machine.isWindows() ? List.of() : List.of("sh", "-c", GUARD, "guard"));
         line.addAll(program.line());
         return start(program.name(), line, program.output());
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates and deletes directory trees, reporting errors as {@link CommandFailure}. */
 public final class Directories {
-    private static final int DELETE_ATTEMPTS_MAX = 20;
+    private static final int DELETE_ATTEMPTS_MAX = 50;
     private static final long DELETE_PAUSE_NS = 20_000_000;
 
     private Directories() {}
@@ -75,7 +75,7 @@ public final class Directories {
         }
     }
 
-    /** Deletes a directory tree if it exists, retrying while another process still adds files. */
+    /** Deletes a directory tree if it exists. Retries while another process adds files or, on Windows, uses one. */
     public static void delete(Path directory) {
         IOException failure = null;
         for (int attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt++) {
@@ -84,11 +84,16 @@ public final class Directories {
                 return;
             } catch (NoSuchFileException | DirectoryNotEmptyException busy) {
                 failure = busy;
-                Machine.park(DELETE_PAUSE_NS);
             } catch (IOException e) {
-                throw new CommandFailure(
-                        "cannot remove the directory: directory=" + directory + ", cause=" + describe(e), e);
+                if (!Machine.isWindows()) {
+                    throw new CommandFailure(
+                            "cannot remove the directory: directory=" + directory + ", cause=" + describe(e), e);
+                }
+                failure = e;
+                // Windows cannot delete a mapped file, and a collection releases the mappings of SharedFiles.
+                System.gc();
             }
+            Machine.park(DELETE_PAUSE_NS);
         }
         throw new CommandFailure("cannot remove the directory: directory=" + directory + ", cause=" + failure);
     }

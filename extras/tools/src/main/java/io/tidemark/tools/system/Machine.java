@@ -1,5 +1,6 @@
 package io.tidemark.tools.system;
 
+import io.tidemark.coordination.spi.DurableFiles;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -13,6 +14,10 @@ public final class Machine {
     private static final long POLL_INTERVAL_NS = 1_000_000;
 
     private Machine() {}
+
+    public static boolean isWindows() {
+        return DurableFiles.IS_WINDOWS;
+    }
 
     public static long nanoTime() {
         return System.nanoTime();

@@ -1,7 +1,6 @@
 package io.tidemark.tools.system;
 
 import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -12,10 +11,13 @@ public final class Programs {
 
     /** Searches the PATH for an executable. */
     public static Optional<Path> find(String name) {
+        String file = Machine.isWindows() ? name + ".exe" : name;
         return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
                 .splitAsStream(String.valueOf(System.getenv("PATH")))
-                .map(directory -> Path.of(directory, name))
-                .filter(Files::isExecutable)
+                // On Windows an entry may be in quotes, or no valid path. File accepts that, unlike Path.
+                .map(directory -> new File(Machine.isWindows() ? directory.replace("\"", "") : directory, file))
+                .filter(program -> program.isFile() && program.canExecute())
+                .map(File::toPath)
                 .findFirst();
     }
 }

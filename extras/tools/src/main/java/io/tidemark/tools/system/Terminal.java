@@ -25,12 +25,16 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, boolean
     /** Returns this process's streams in UTF-8. The caller must flush {@code out}, which is buffered. */
     public static Terminal standard() {
         PrintStream out = new PrintStream(
-                new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_SIZE),
+                new BufferedOutputStream(
+                        WindowsConsole.output(new FileOutputStream(FileDescriptor.out), "stdout"), BUFFER_SIZE),
                 false,
                 StandardCharsets.UTF_8);
-        PrintStream err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
+        PrintStream err = new PrintStream(
+                WindowsConsole.output(new FileOutputStream(FileDescriptor.err), "stderr"),
+                true,
+                StandardCharsets.UTF_8);
         // On JDK 17, readAllBytes and readNBytes of an unwrapped FileInputStream seek, which fails on a pipe.
-        InputStream in = new BufferedInputStream(new FileInputStream(FileDescriptor.in));
+        InputStream in = new BufferedInputStream(WindowsConsole.input(new FileInputStream(FileDescriptor.in)));
         return new Terminal(in, out, err, Boolean.getBoolean(INTERACTIVE));
     }
 }

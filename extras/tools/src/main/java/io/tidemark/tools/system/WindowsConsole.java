@@ -1,0 +1,114 @@
+package io.tidemark.tools.system;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayInputStream;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.Reader;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts between UTF-8 and the code page of a Windows console. Files, pipes and the terminals of other systems are
+ * left unchanged.
+ */
+final class WindowsConsole {
+    private WindowsConsole() {}
+
+    /** Wraps the stream named {@code stdout} or {@code stderr} if it is a console. */
+    static OutputStream output(OutputStream stream, String name) {
+        Charset codePage = codePage(name);
+        return codePage == null ? stream : new Output(stream, codePage);
+    }
+
+    /** Wraps standard input if it is a console. Java can tell only if standard output is one too. */
+    static InputStream input(InputStream stream) {
+        Charset codePage = codePage("stdout");
+        Console console = codePage == null ? null : System.console();
+        return codePage != null && console != null && isTerminal(console) ? new Input(stream, codePage) : stream;
+    }
+
+    /** JDK 22 to 24 also have a console object for redirected streams. */
+    private static boolean isTerminal(Console console) {
+        try {
+            return (Boolean) Console.class.getMethod("isTerminal").invoke(console);
+        } catch (ReflectiveOperationException beforeJdk22) {
+            return true;
+        }
+    }
+
+    /** For a file or pipe, JDK 17 sets no encoding, and later ones set the native encoding. */
+    private static @Nullable Charset codePage(String stream) {
+        String name = System.getProperty("sun." + stream + ".encoding", System.getProperty(stream + ".encoding"));
+        if (!Machine.isWindows() || name == null || name.equals(System.getProperty("native.encoding"))) {
+            return null;
+        }
+        return Charset.isSupported(name) && !Charset.forName(name).equals(UTF_8) ? Charset.forName(name) : null;
+    }
+
+    /** Takes UTF-8. What the code page lacks becomes a question mark. */
+    static final class Output extends OutputStream {
+        private final OutputStream console;
+        private final Charset codePage;
+        private final CharsetDecoder decoder = UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
+        private ByteBuffer incomplete = ByteBuffer.allocate(0);
+
+        Output(OutputStream console, Charset codePage) {
+            this.console = console;
+            this.codePage = codePage;
+        }
+
+        @Override
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            incomplete = ByteBuffer.allocate(incomplete.remaining() + length)
+                    .put(incomplete)
+                    .put(bytes, offset, length)
+                    .flip();
+            CharBuffer text = CharBuffer.allocate(incomplete.remaining());
+            decoder.decode(incomplete, text, false);
+            console.write(text.flip().toString().getBytes(codePage));
+        }
+    }
+
+    /** Returns UTF-8. */
+    static final class Input extends InputStream {
+        private final Reader console;
+        private final char[] text = new char[4096];
+        private ByteArrayInputStream converted = new ByteArrayInputStream(new byte[0]);
+
+        Input(InputStream console, Charset codePage) {
+            this.console = new InputStreamReader(console, codePage);
+        }
+
+        @Override
+        public int read() throws IOException {
+            return filled().read();
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            return length == 0 ? 0 : filled().read(bytes, offset, length);
+        }
+
+        private InputStream filled() throws IOException {
+            if (converted.available() == 0) {
+                converted =
+                        new ByteArrayInputStream(new String(text, 0, Math.max(0, console.read(text))).getBytes(UTF_8));
+            }
+            return converted;
+        }
+    }
+}
