@@ -53,7 +53,9 @@ final class BrokerProperties {
     static BrokerConfig parse(GivenProperties given) {
         BrokerConfig.Builder builder = BrokerConfig.builder();
         parseSecurity(given, builder);
-        SETTERS.keySet().stream().filter(given::has).forEach(key -> given.offer(key, key, text -> text));
+        SETTERS.keySet().stream()
+                .filter(given::has)
+                .forEach(key -> given.offer(key, key, text -> KafkaAliases.withoutUnit(key, key, text)));
         KafkaAliases.offer(given);
         KafkaListeners.offer(given);
         Set<String> known = keys();

@@ -2,6 +2,8 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.GivenProperties.Value;
 import io.tidemark.text.ConfigKeys;
+import io.tidemark.text.LogText;
+import io.tidemark.text.Unit;
 import java.util.List;
 import java.util.Map;
 
@@ -56,7 +58,7 @@ final class KafkaAliases {
     static void offer(GivenProperties given) {
         for (List<String> row : ROWS) {
             given.firstOf(row.subList(1, row.size()))
-                    .ifPresent(alias -> given.offer(row.get(0), alias, text -> convert(alias, text)));
+                    .ifPresent(alias -> given.offer(row.get(0), alias, text -> convert(row.get(0), alias, text)));
         }
     }
 
@@ -75,7 +77,21 @@ final class KafkaAliases {
         values.remove(requestMemory, new Value(requestMemory, "-1"));
     }
 
-    private static String convert(String alias, String text) {
+    /** Converts a value with a unit to a plain number for an own key. {@code source} is the key as it was written. */
+    static String withoutUnit(String key, String source, String text) {
+        try {
+            return Unit.toPlain(key, text);
+        } catch (IllegalArgumentException expected) {
+            throw invalid(source, text, expected);
+        }
+    }
+
+    private static IllegalArgumentException invalid(String key, String text, IllegalArgumentException expected) {
+        return new IllegalArgumentException(
+                key + " must be " + expected.getMessage() + ": " + key + "=" + LogText.escape(text), expected);
+    }
+
+    private static String convert(String key, String alias, String text) {
         Long unitMs = UNIT_MS.get(alias.substring(alias.lastIndexOf('.') + 1));
         if (unitMs != null) {
             return millis(alias, text, unitMs);
@@ -85,18 +101,25 @@ final class KafkaAliases {
             case "log.dirs", "log.dir" -> directory(alias, text);
             case "log.message.timestamp.type" ->
                 text.replaceFirst("(?i)^CreateTime$", "CREATE_TIME").replaceFirst("(?i)^LogAppendTime$", "APPEND_TIME");
-            default -> text;
+            default -> withoutUnit(key, alias, text);
         };
     }
 
     private static String millis(String alias, String text, long unitMs) {
+        Unit unit = Unit.ofKey(alias).orElseThrow();
+        boolean isPlain = Unit.isPlain(text);
         long count;
         try {
-            count = Long.parseLong(text);
-        } catch (NumberFormatException notANumber) {
-            throw new IllegalArgumentException(alias + " must be a whole number: " + alias + "=" + text, notANumber);
+            if (!isPlain) {
+                // Reports a malformed value in the unit of the alias.
+                var unused = unit.convert(text);
+            }
+            count = (isPlain ? unit : Unit.MILLISECONDS).parse(text);
+        } catch (IllegalArgumentException expected) {
+            throw invalid(alias, text, expected);
         }
-        return count < 0 || count > UNLIMITED_ABOVE_MS / unitMs ? "-1" : Long.toString(count * unitMs);
+        long factor = isPlain ? unitMs : 1;
+        return count < 0 || count > UNLIMITED_ABOVE_MS / factor ? "-1" : Long.toString(count * factor);
     }
 
     private static String directory(String alias, String text) {

@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import io.tidemark.text.ConfigKeys;
 import io.tidemark.text.LogText;
+import io.tidemark.text.Unit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +63,13 @@ final class ClientProperties {
             if (text == null) {
                 continue;
             }
-            final T value = parser.apply(text);
+            final T value;
+            try {
+                value = parser.apply(Unit.toPlain(key, text));
+            } catch (IllegalArgumentException expected) {
+                reject(name, String.valueOf(expected.getMessage()));
+                continue;
+            }
             if (value == null) {
                 reject(name, allowed);
                 continue;

@@ -2,6 +2,7 @@ package io.tidemark.image;
 
 import io.tidemark.log.Compression;
 import io.tidemark.text.LogText;
+import io.tidemark.text.Unit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -128,7 +129,7 @@ public final class TopicKey {
     }
 
     /**
-     * Returns a value in the form in which Kafka describes it.
+     * Returns a value in the form in which Kafka describes it, so a duration or size loses its unit.
      *
      * @throws IllegalArgumentException if the value is malformed, out of range, or cannot be honoured
      */
@@ -173,9 +174,11 @@ public final class TopicKey {
     private static String number(String name, String text, long first, long last, String alternative) {
         long value;
         try {
-            value = Long.parseLong(text);
+            value = Long.parseLong(Unit.toPlain(name, text));
         } catch (NumberFormatException notANumber) {
             throw invalid("a setting must be a whole number", name, text, "");
+        } catch (IllegalArgumentException expected) {
+            throw invalid("a setting must be " + expected.getMessage(), name, text, "");
         }
         if (value < first || value > last) {
             throw invalid(

@@ -3,6 +3,7 @@ package io.tidemark.security;
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.security.internal.Scram;
+import io.tidemark.text.Unit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -127,8 +128,14 @@ record SecuritySetting<T>(String key) {
     }
 
     private static Duration millis(String text) {
-        require(text.matches("\\d{1,18}"), "must be a number of milliseconds: value=" + text);
-        return Duration.ofMillis(Long.parseLong(text));
+        long millis;
+        try {
+            millis = Unit.MILLISECONDS.parse(text);
+        } catch (IllegalArgumentException expected) {
+            throw new IllegalArgumentException("must be " + expected.getMessage() + ": value=" + text, expected);
+        }
+        require(millis >= 0, "must be 0 or more: value=" + text);
+        return Duration.ofMillis(millis);
     }
 
     /** Certificate subjects contain commas, so Kafka separates principals with semicolons. */

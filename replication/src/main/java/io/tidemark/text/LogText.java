@@ -14,10 +14,18 @@ public final class LogText {
      * characters become Java escapes. Backslashes stay, so a message with escaped parts can be escaped again.
      */
     public static String escape(@Nullable Object value) {
-        String text = String.valueOf(value);
+        return escape(String.valueOf(value), LENGTH_MAX);
+    }
+
+    /** Like {@link #escape(Object)}, without a limit on the length. The escapes are valid in a JSON string too. */
+    public static String escapeWhole(String text) {
+        return escape(text, Integer.MAX_VALUE);
+    }
+
+    private static String escape(String text, int lengthMax) {
         StringBuilder line = new StringBuilder();
         int index = 0;
-        while (index < text.length() && line.length() < LENGTH_MAX) {
+        while (index < text.length() && line.length() < lengthMax) {
             int codePoint = text.codePointAt(index);
             index += Character.charCount(codePoint);
             switch (codePoint) {

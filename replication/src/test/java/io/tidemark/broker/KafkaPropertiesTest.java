@@ -55,7 +55,7 @@ class KafkaPropertiesTest {
             log.dirs=/a,/b                                | log.dirs must name one directory
             log.dirs="/a"                                 | without quotes
             log.retention.hours=1 & retention.ms=1        | log.retention.hours conflicts with retention.ms
-            log.retention.hours=7d                        | log.retention.hours must be a whole number
+            log.retention.hours=7x                        | log.retention.hours must be a whole number
             log.retention.huors=1                         | (did you mean 'log.retention.hours'?)
             log.segment.bytes=10                          | (from log.segment.bytes=10)
             log.segment.bytes=65536                       | segmentBytes is set by log.segment.bytes

@@ -7,6 +7,7 @@ import io.tidemark.image.TopicKey;
 import io.tidemark.kafka.AdminOutcome.Rejection;
 import io.tidemark.text.LogText;
 import io.tidemark.text.Spelling;
+import io.tidemark.text.Unit;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -33,6 +34,9 @@ final class TopicChanges {
             put(name, value);
         } else if (value.isBlank()) {
             put(name, key.name().equals(TopicConfig.CLEANUP_POLICY) ? TopicConfig.NONE : "");
+        } else if (Unit.ofKey(key.name()).isPresent() && !Unit.isPlain(value.strip())) {
+            // Kafka's tools compare what they set with what is described, which is a plain number.
+            throw invalid("a setting must be a whole number: " + key.name() + "=" + LogText.escape(value));
         } else {
             try {
                 put(name, key.parse(value));

@@ -3,6 +3,7 @@ package io.tidemark.spring;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.spring.PropertyNames.ConfigKey;
+import io.tidemark.text.Unit;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -89,7 +90,10 @@ final class MetadataGenerator {
         if (defaultValue.matches("(true|false)\\b.*") || name.endsWith("enabled")) {
             return Boolean.class;
         }
-        boolean isNumber = name.matches(".*[.-](ms|us|bytes|bytes-max|port|broker-id|lanes|connections|per-ip)")
+        if (Unit.ofKey(name.replace('-', '.')).isPresent()) {
+            return String.class; // An IDE would mark 7d as an invalid Long.
+        }
+        boolean isNumber = name.matches(".*[.-](port|broker-id|lanes|connections|per-ip)")
                 || defaultValue.matches("-?\\d+( \\(.*)?");
         return isNumber ? Long.class : String.class;
     }

@@ -96,6 +96,9 @@ final class TidemarkProperties {
         if (text.isEmpty() && name.equals("tidemark.client")) {
             return; // An empty YAML section.
         }
+        if (name.equals("TIDEMARK_BROKERS")) {
+            return; // The command line reads it, so a developer's shell may have it.
+        }
         Optional<ConfigKey> nearest = PropertyNames.nearest(name);
         boolean isShared = source instanceof SystemEnvironmentPropertySource
                 || source.getName().equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);

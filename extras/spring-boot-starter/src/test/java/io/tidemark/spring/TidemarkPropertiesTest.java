@@ -104,6 +104,17 @@ final class TidemarkPropertiesTest {
     }
 
     @Test
+    void shouldReadUnitsAndIgnoreTheVariableOfTheCommandLine() throws IOException {
+        var properties = read(
+                REQUIRED + "  retention-ms: 30d\n  client.request-timeout-ms: 90s",
+                Map.of("TIDEMARK_SEGMENT_BYTES", "10MB", "TIDEMARK_BROKERS", "h:1"));
+
+        assertEquals(Duration.ofDays(30), properties.brokerConfig().retentionAge());
+        assertEquals(10 << 20, properties.brokerConfig().segmentBytes());
+        assertEquals(Duration.ofSeconds(90), properties.clientConfig().requestTimeout());
+    }
+
+    @Test
     void shouldRejectAMisspelledVariable() {
         var thrown = assertThrows(
                 InvalidPropertiesException.class, () -> read(REQUIRED, Map.of("TIDEMARK_RETENTON_MS", "-1")));
@@ -117,7 +128,7 @@ final class TidemarkPropertiesTest {
             client.acks: all           | unknown key: key=tidemark.client.acks
             sasl-pasword: secret       | did you mean tidemark.sasl-password?
             broker.id: 2               | tidemark.broker-id is set twice
-            session-ttl-ms: 6s         | session.ttl.ms must be a whole number
+            session-ttl-ms: 6GiB       | session.ttl.ms must be a whole number
             rack: ${MISSING}           | a placeholder has no value: key=tidemark.rack, value=${MISSING}
             sasl-password: secret${x}  | a placeholder has no value: key=tidemark.sasl-password
             broker-enabled: maybe      | must be true or false: tidemark.broker-enabled=maybe
@@ -161,7 +172,7 @@ final class TidemarkPropertiesTest {
             assertDescribed(json, "tidemark." + key.replace('.', '-'), "\\w+");
         }
         PropertyNames.all().forEach(key -> assertDescribed(json, key.property(), "\\w+"));
-        assertDescribed(json, "tidemark.session-ttl-ms", "Long");
+        assertDescribed(json, "tidemark.session-ttl-ms", "String");
         assertDescribed(json, "tidemark.delete-topic-enable", "Boolean");
         assertDescribed(json, "tidemark.coordination", "String");
         assertFalse(json.matches(".*(`|]\\(|See topic keys).*"), json);
