@@ -5,6 +5,7 @@ import io.tidemark.tools.admin.ClusterCommand;
 import io.tidemark.tools.admin.TopicCommand;
 import io.tidemark.tools.check.CoordinationCommand;
 import io.tidemark.tools.cli.Errors;
+import io.tidemark.tools.cli.Examples;
 import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.VersionText;
@@ -57,6 +58,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
     private static final String NAME_CACHE_SECONDS = "2";
 
     private final Terminal terminal;
+    private final Map<String, String> environment;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -67,7 +69,8 @@ public final class Tidemark implements Runnable, Subcommand.Root {
             description = "Show stack traces of errors (as does the environment variable TIDEMARK_DEBUG).")
     private boolean debug;
 
-    private Tidemark(Terminal terminal) {
+    private Tidemark(Terminal terminal, Map<String, String> environment) {
+        this.environment = environment;
         this.terminal = terminal;
     }
 
@@ -95,21 +98,11 @@ public final class Tidemark implements Runnable, Subcommand.Root {
 
     /** Runs a command and returns its exit code. */
     static int run(Terminal terminal, String... args) {
-        Tidemark root = new Tidemark(terminal);
-        CommandLine line = new CommandLine(root);
-        Map<String, Supplier<Object>> commands = commands(terminal);
-        // Building the model of every command would dominate the startup time.
-        if (args.length > 0 && commands.containsKey(args[0])) {
-            commands.keySet().retainAll(Set.of(args[0]));
-        }
-        commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
-        line.setCaseInsensitiveEnumValuesAllowed(true);
-        line.registerConverter(Acks.class, KafkaOptions::acks);
-        line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
-        line.setErr(new PrintWriter(terminal.err(), true, StandardCharsets.UTF_8));
-        Errors errors = new Errors(terminal, () -> root.debug || System.getenv("TIDEMARK_DEBUG") != null);
-        line.setParameterExceptionHandler(errors);
-        line.setExecutionExceptionHandler(errors);
+        return run(terminal, System.getenv(), args);
+    }
+
+    static int run(Terminal terminal, Map<String, String> environment, String... args) {
+        CommandLine line = commandLine(terminal, environment, args);
         int exitCode = line.execute(KafkaOptions.translate(line, args));
         // checkError flushes first.
         if (terminal.out().checkError() && exitCode == 0) {
@@ -119,6 +112,27 @@ public final class Tidemark implements Runnable, Subcommand.Root {
             return CommandLine.ExitCode.SOFTWARE;
         }
         return exitCode;
+    }
+
+    /** Returns a parser that has at least the command that the arguments name. */
+    static CommandLine commandLine(Terminal terminal, Map<String, String> environment, String... args) {
+        Tidemark root = new Tidemark(terminal, environment);
+        CommandLine line = new CommandLine(root);
+        Map<String, Supplier<Object>> commands = commands(terminal);
+        // Building the model of every command would dominate the startup time.
+        if (args.length > 0 && commands.containsKey(args[0]) && !args[0].equals(CompletionCommand.NAME)) {
+            commands.keySet().retainAll(Set.of(args[0]));
+        }
+        commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
+        Examples.addTo(line);
+        line.setCaseInsensitiveEnumValuesAllowed(true);
+        line.registerConverter(Acks.class, KafkaOptions::acks);
+        line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
+        line.setErr(new PrintWriter(terminal.err(), true, StandardCharsets.UTF_8));
+        Errors errors = new Errors(terminal, () -> root.debug || environment.containsKey("TIDEMARK_DEBUG"));
+        line.setParameterExceptionHandler(errors);
+        line.setExecutionExceptionHandler(errors);
+        return line;
     }
 
     private static Map<String, Supplier<Object>> commands(Terminal terminal) {
@@ -139,6 +153,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         commands.put("drill", () -> new DrillCommand(Tidemark.class));
         commands.put("soak", () -> new SoakCommand(MeasuredMain.class));
         commands.put("simulate", () -> new SimulateCommand(terminal));
+        commands.put(CompletionCommand.NAME, CompletionCommand::new);
         commands.put("zookeeper", ZooKeeperCommand::new);
         return commands;
     }
@@ -146,6 +161,11 @@ public final class Tidemark implements Runnable, Subcommand.Root {
     @Override
     public Terminal terminal() {
         return terminal;
+    }
+
+    @Override
+    public Map<String, String> environment() {
+        return environment;
     }
 
     @Override

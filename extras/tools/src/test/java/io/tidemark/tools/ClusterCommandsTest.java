@@ -362,13 +362,11 @@ class ClusterCommandsTest {
                 "{\"partitions\":[{\"topic\":\"orders\",\"partition\":0,\"replicas\":[9]},"
                         + "{\"topic\":\"orders\",\"partition\":1,\"replicas\":[1]}]}");
         CommandRun rejected = on("topic", "reassign", "start", "--plan", file.toString(), "--wait", "5");
-        assertEquals(1, rejected.exitCode(), rejected.describe());
-        assertTrue(
-                rejected.err().startsWith("a new replica needs a running broker: partition=orders-0"), rejected.err());
+        assertOneLine(rejected, "nothing was changed: a new replica needs a running broker: partition=orders-0");
         assertEquals(
-                List.of("partitions=2 changed=0 refused=1", "moved=1 underWay=0"),
-                rejected.outLines(),
-                rejected.describe());
+                List.of("partitions=1 changed=0 refused=0", "moved=1 underWay=0"),
+                on("topic", "reassign", "start", "orders", "--partition", "1", "--replicas", "1", "--wait", "1m")
+                        .outLines());
         Files.writeString(file, "{\"partitions\":[17]}");
         assertOneLine(on("topic", "reassign", "start", "--plan", file.toString()), "the plan cannot be used");
         CommandRun usage = on("topic", "reassign", "start", "orders");

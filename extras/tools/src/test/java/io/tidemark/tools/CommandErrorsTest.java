@@ -45,7 +45,7 @@ class CommandErrorsTest {
                 "--id",
                 "1");
         assertUsage(
-                "tidemark produce: Missing required option: '--topic=NAME'; see 'tidemark produce --help'",
+                "tidemark produce: missing topic: specify TOPIC or --topic; see 'tidemark produce --help'",
                 "produce",
                 "--brokers",
                 "127.0.0.1:1");
@@ -71,13 +71,7 @@ class CommandErrorsTest {
     }
 
     @Test
-    void shouldRequireEitherBrokersOrCoordination() {
-        for (String command : List.of("list", "describe", "create")) {
-            List<String> args = command.equals("list") ? List.of() : List.of("name");
-            CommandRun none = run("topic", command, args);
-            assertEquals(2, none.exitCode(), none.describe());
-            assertTrue(none.err().contains("--brokers=HOST:PORT[,HOST:PORT] | --coordination=URI"), none.describe());
-        }
+    void shouldRejectBrokersTogetherWithCoordination() {
         CommandRun both = CommandRun.of("topic", "list", "--brokers", "h:1", "--coordination", "zk://h:1/");
         assertEquals(2, both.exitCode());
         assertTrue(both.err().contains("mutually exclusive"), both.describe());
@@ -232,18 +226,6 @@ class CommandErrorsTest {
         assertTrue(version.out().matches("tidemark \\d+\\.\\d+\\.\\d+\\S*\\Rjava .*\\R"), version.describe());
     }
 
-    private static CommandRun run(List<String> command, String last) {
-        List<String> args = new java.util.ArrayList<>(command);
-        args.add(last);
-        return CommandRun.of(args.toArray(String[]::new));
-    }
-
-    private static CommandRun run(String group, String command, List<String> more) {
-        List<String> args = new java.util.ArrayList<>(List.of(group, command));
-        args.addAll(more);
-        return CommandRun.of(args.toArray(String[]::new));
-    }
-
     private static void assertUsage(String expected, String... args) {
         CommandRun run = CommandRun.of(args);
         assertEquals(expected + System.lineSeparator(), run.err());
@@ -260,5 +242,11 @@ class CommandErrorsTest {
 
     private static void assertOneLine(CommandRun run) {
         assertEquals(1, run.err().lines().count(), run.describe());
+    }
+
+    private static CommandRun run(List<String> command, String last) {
+        List<String> args = new java.util.ArrayList<>(command);
+        args.add(last);
+        return CommandRun.of(args.toArray(String[]::new));
     }
 }

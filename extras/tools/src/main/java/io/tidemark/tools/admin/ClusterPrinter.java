@@ -22,7 +22,7 @@ final class ClusterPrinter {
 
     static void table(PrintStream out, ClusterReport report) {
         ClusterDescription cluster = report.cluster();
-        out.println("cluster=" + cluster.clusterId() + " controller="
+        out.println("cluster=" + LogText.escape(cluster.clusterId()) + " controller="
                 + (cluster.controller() < 0 ? "none" : cluster.controller()) + " controllerEpoch="
                 + cluster.controllerEpoch() + " topics=" + report.topics() + " partitions=" + report.partitions());
         out.printf(BROKER, "broker", "address", "rack", "incarnation", "status", "leads", "preferred", "imbalance");
@@ -31,7 +31,7 @@ final class ClusterPrinter {
             out.printf(
                     BROKER,
                     broker.id(),
-                    broker.host() + ":" + broker.port(),
+                    LogText.escape(broker.host()) + ":" + broker.port(),
                     broker.rack().isEmpty() ? "-" : LogText.escape(broker.rack()),
                     broker.incarnation(),
                     status(broker),
@@ -54,7 +54,7 @@ final class ClusterPrinter {
     }
 
     static void problems(PrintStream out, ClusterHealth health) {
-        health.problems().forEach(problem -> out.println("unhealthy: " + problem));
+        health.problems().forEach(problem -> out.println("unhealthy: " + LogText.escapeWhole(problem)));
     }
 
     private static void row(PrintStream out, ClusterReport.Concern concern, ClusterReport.Place place) {

@@ -4,6 +4,7 @@ import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.tools.cli.JsonText;
+import io.tidemark.tools.cli.UnitOptions;
 import java.io.PrintStream;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,9 @@ final class MoveFlags {
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            description = "Exit with 1 after this long. Repeat the command to resume. Default: no limit.")
+            converter = UnitOptions.Seconds.class,
+            description =
+                    "Exit with 1 after this long, such as 90 or 2h. Repeat the command to resume. Default: no limit.")
     private @Nullable Double timeoutSeconds;
 
     private @Nullable MoveProgress printed;

@@ -8,6 +8,7 @@ import io.tidemark.metadata.AdminInboxJson;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.ClientCommand;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
 import java.io.IOException;
@@ -23,7 +24,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "start",
         description = "Starts reassigning one partition or those in a plan. Replaces the target of a "
-                + "reassignment in progress. Exits with 1 if a partition is rejected; the others still " + "move.")
+                + "reassignment in progress. A plan with an unknown topic, partition or broker, or with a duplicate,"
+                + " changes nothing. Exits with 1 if the controller rejects a partition; the others still move.")
 final class ReassignStartCommand extends ClientCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "TOPIC", arity = "0..1", description = "The topic, with --partition and --replicas.")
@@ -45,7 +47,9 @@ final class ReassignStartCommand extends ClientCommand implements Callable<Integ
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
-            description = "Wait up to this long for the target replicas, and exit with 1 if they are not in place.")
+            converter = UnitOptions.Seconds.class,
+            description = "Wait up to this long, such as 600 or 10m, for the target replicas, and exit with 1 if they"
+                    + " are not in place.")
     private double waitSeconds;
 
     @Option(
@@ -60,6 +64,7 @@ final class ReassignStartCommand extends ClientCommand implements Callable<Integ
         List<PartitionMove> moves = moves();
         try (Client client = cluster.connect()) {
             Admin admin = client.admin();
+            PlanCheck.require(admin, moves);
             if (throttle != null) {
                 admin.setReplicationThrottle(throttle);
                 out().println("throttle=" + ByteRate.format(throttle)

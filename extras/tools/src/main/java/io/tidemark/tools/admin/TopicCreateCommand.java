@@ -18,7 +18,7 @@ final class TopicCreateCommand extends ClientCommand implements Runnable {
     static final String SETTINGS = "retention.ms, retention.bytes (-1 for no limit), cleanup.policy (delete, compact, "
             + "compact,delete or none), delete.retention.ms, min.cleanable.dirty.ratio, min.compaction.lag.ms, "
             + "max.compaction.lag.ms, segment.bytes, segment.ms or unclean.leader.election.enable (true or false). "
-            + "May be repeated.";
+            + "Durations and sizes take units, such as 7d or 1GiB. May be repeated.";
 
     @Parameters(paramLabel = "NAME", description = "The name of the topic.")
     private String name = "";

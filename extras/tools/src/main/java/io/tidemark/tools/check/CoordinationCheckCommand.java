@@ -5,6 +5,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.cli.Subcommand;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.Machine;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -20,11 +21,6 @@ import picocli.CommandLine.Parameters;
             "Tests each coordination feature that brokers need, and prints one result per line.",
             "Writes only under a new key, /tidemark-check-ID, and removes it. Takes about 10 seconds."
                     + " Exits with 0 only if all checks pass."
-        },
-        footerHeading = "%nExamples:%n",
-        footer = {
-            "  tidemark coordination check zk://zk1:2181,zk2:2181,zk3:2181/tidemark",
-            "  tidemark coordination check etcd://etcd1:2379/tidemark --credentials-file user --tls-trust ca.pem"
         })
 final class CoordinationCheckCommand extends Subcommand implements Callable<Integer> {
     private static final int TIMEOUT_S_MAX = 600;
@@ -40,8 +36,9 @@ final class CoordinationCheckCommand extends Subcommand implements Callable<Inte
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
+            converter = UnitOptions.WholeSeconds.class,
             defaultValue = "10",
-            description = "How long to wait for each reply (default: ${DEFAULT-VALUE}).")
+            description = "How long to wait for each reply, such as 30 or 2m (default: ${DEFAULT-VALUE}).")
     private int timeoutS;
 
     @Override

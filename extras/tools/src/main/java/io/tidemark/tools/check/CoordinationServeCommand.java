@@ -18,9 +18,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code tidemark coordination serve} command. */
 @Command(
         name = "serve",
-        description = "Runs a member of an embedded ZooKeeper without its broker, for example to restore metadata.",
-        footerHeading = "%nExample:%n",
-        footer = "  tidemark coordination serve --id 1 --data d1 zk+embedded://h1,h2,h3/t")
+        description = "Runs a member of an embedded ZooKeeper without its broker, for example to restore metadata.")
 final class CoordinationServeCommand extends Subcommand implements Callable<Integer> {
     private static final Duration GRACE = Duration.ofSeconds(20);
 

@@ -2,18 +2,33 @@ package io.tidemark.tools.cli;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.text.ConfigKeys;
+import io.tidemark.tools.system.CommandFailure;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** Options for connecting to a cluster. */
 public final class ClusterOptions {
+    private static final String VARIABLE = "TIDEMARK_BROKERS";
+    private static final String DEFAULT_BROKERS = "localhost:9092";
+    private static final List<String> ADDRESS_KEYS =
+            List.of("bootstrap.servers", "metadata.broker.list", "broker.list", "zookeeper.connect");
 
-    @ArgGroup(exclusive = true, multiplicity = "1")
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec command;
+
+    @ArgGroup(exclusive = true, multiplicity = "0..1")
     private Target target = new Target();
 
     @Mixin
@@ -31,7 +46,9 @@ public final class ClusterOptions {
         @Option(
                 names = "--brokers",
                 paramLabel = "HOST:PORT[,HOST:PORT]",
-                description = "Bootstrap brokers; at least one must be reachable (alias: --bootstrap-server).")
+                description = "Bootstrap brokers; at least one must be reachable (default: the environment variable "
+                        + VARIABLE + ", bootstrap.servers in --command-config, or " + DEFAULT_BROKERS
+                        + "; alias: --bootstrap-server).")
         private @Nullable String brokers;
 
         @Option(
@@ -58,8 +75,42 @@ public final class ClusterOptions {
 
     private Client connect(Properties settings) {
         security.settings().forEach((name, value) -> settings.setProperty("coordination." + name, value));
-        String found = target.brokers != null ? target.brokers : target.coordination;
-        return Client.connect(found == null ? "" : found, ClientConfig.from(settings));
+        ClientConfig config = ClientConfig.from(settings);
+        String given = target.brokers != null ? target.brokers : target.coordination;
+        if (given != null) {
+            return Client.connect(given, config);
+        }
+        Subcommand.Root root =
+                (Subcommand.Root) Objects.requireNonNull(command).root().userObject();
+        Fallback fallback = fallback(root.environment(), settings);
+        try {
+            return Client.connect(fallback.address(), config);
+        } catch (TidemarkException | IllegalArgumentException failed) {
+            throw new CommandFailure(failed.getMessage() + " (" + fallback.origin() + ")", failed);
+        }
+    }
+
+    /** The address to use if no option gives one, and a clause that says where it is from. */
+    record Fallback(String address, String origin) {}
+
+    static Fallback fallback(Map<String, String> environment, Properties settings) {
+        String variable = environment.getOrDefault(VARIABLE, "").strip();
+        if (!variable.isEmpty()) {
+            return new Fallback(variable, "the address is from the environment variable " + VARIABLE);
+        }
+        Map<String, String> file = ConfigKeys.read(settings);
+        for (String key : ADDRESS_KEYS) {
+            String address = file.get(key);
+            if (address != null) {
+                return new Fallback(
+                        key.equals("zookeeper.connect") ? ConfigKeys.zooKeeperUri(address) : address,
+                        "the address is from " + key + " in --command-config");
+            }
+        }
+        return new Fallback(
+                DEFAULT_BROKERS,
+                DEFAULT_BROKERS + " is the default address; specify --brokers, set " + VARIABLE
+                        + ", or start a broker with --port 9092");
     }
 
     /** Returns a copy of the settings in {@code --command-config}. The file is read once, since it may be a pipe. */

@@ -52,9 +52,9 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
 
     private void report(String text, Exception e) {
         terminal.out().flush();
-        terminal.err().println(text);
+        terminal.err().println(SafeText.escape(text));
         for (Throwable suppressed : e.getSuppressed()) {
-            terminal.err().println("also: " + describe(suppressed));
+            terminal.err().println("also: " + SafeText.escape(describe(suppressed)));
         }
         if (debug.getAsBoolean()) {
             e.printStackTrace(terminal.err());

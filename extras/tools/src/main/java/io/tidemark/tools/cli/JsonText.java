@@ -2,13 +2,14 @@ package io.tidemark.tools.cli;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.text.LogText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/** Prints JSON values, one per line. */
+/** Prints JSON values, one per line, with control and direction characters escaped. */
 public final class JsonText {
     private JsonText() {}
 
@@ -24,7 +25,7 @@ public final class JsonText {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        out.println(text);
+        out.println(LogText.escapeWhole(text.toString()));
     }
 
     public static void writeBrokers(JsonGenerator json, String name, List<Integer> brokers) throws IOException {

@@ -4,9 +4,11 @@ import io.tidemark.client.Acks;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -44,12 +46,22 @@ public final class KafkaOptions {
     public static String[] translate(CommandLine root, String... args) {
         Deque<String> rest = new ArrayDeque<>(List.of(args));
         List<String> result = new ArrayList<>();
+        Set<String> asParameter = new HashSet<>();
+        Set<String> asOption = new HashSet<>();
         CommandSpec command = root.getCommandSpec();
         while (!rest.isEmpty() && !rest.getFirst().equals("--")) {
             String word = rest.removeFirst();
             CommandLine subcommand = command.subcommands().get(word);
             OptionSpec own = command.optionsMap().get(word.split("=", 2)[0]);
-            result.add(own == null ? replace(command, word, rest) : word);
+            String translated = own == null ? replace(command, word, rest) : word;
+            boolean isOption = !translated.equals(word);
+            if (subcommand == null && !translated.startsWith("-")) {
+                (isOption ? asOption : asParameter).add(translated);
+            }
+            // "orders --topic orders" names one topic.
+            if (!(isOption ? asParameter : asOption).contains(translated)) {
+                result.add(translated);
+            }
             if (subcommand != null) {
                 command = subcommand.getCommandSpec();
             } else if (own != null && own.arity().min() > 0 && !word.contains("=") && !rest.isEmpty()) {
@@ -80,11 +92,13 @@ public final class KafkaOptions {
         return hasValue ? replacement + "=" + convert(name, value.get()) : replacement;
     }
 
-    /** The topic and group commands take their subject as a parameter. */
+    /** Many commands take as a parameter what others take as an option. */
     private static boolean isParameter(CommandSpec command, String name) {
         List<String> labels = switch (name) {
             case "--topic" -> command.qualifiedName().contains(" topic ") ? List.of("NAME", "TOPIC") : List.of();
             case "--group" -> List.of("GROUP");
+            case "--coordination" -> List.of("URI");
+            case "--data" -> List.of("DIR", "FILE|DIR");
             default -> List.of();
         };
         return command.positionalParameters().stream().anyMatch(parameter -> labels.contains(parameter.paramLabel()));
@@ -92,7 +106,7 @@ public final class KafkaOptions {
 
     private static String convert(String name, String value) {
         if (name.equals("--timeout-ms") && value.matches("\\d+(\\.\\d+)?")) {
-            return Double.toString(Double.parseDouble(value) / 1000);
+            return value + "ms";
         }
         return name.equals("--zookeeper") && !value.contains("://") ? "zk://" + value : value;
     }

@@ -2,6 +2,7 @@ package io.tidemark.tools.cli;
 
 import io.tidemark.tools.system.Terminal;
 import java.io.PrintStream;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,6 +17,8 @@ public abstract class Subcommand {
     /** The command at the top of the hierarchy. */
     public interface Root {
         Terminal terminal();
+
+        Map<String, String> environment();
     }
 
     protected final CommandSpec spec() {

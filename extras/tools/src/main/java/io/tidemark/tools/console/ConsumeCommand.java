@@ -8,6 +8,7 @@ import io.tidemark.client.OffsetReset;
 import io.tidemark.client.RecordHeader;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.KafkaOptions;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.Shutdown;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.Properties;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tidemark consume}: prints the records of a topic. */
@@ -34,7 +36,9 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
     /** Bounds the records that are printed again after a kill, and the writes before an output error is noticed. */
     private static final int RECORDS_PER_POLL = 1000;
 
-    @Option(names = "--topic", paramLabel = "NAME", required = true, description = "The topic to read.")
+    @Mixin
+    private TopicArgument topicArgument = new TopicArgument();
+
     private String topic = "";
 
     @Option(names = "--partition", paramLabel = "N", description = "The partition to read (default: all).")
@@ -65,7 +69,11 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
     @Option(names = "--max", paramLabel = "N", description = "Stop after this many records.")
     private long max = Long.MAX_VALUE;
 
-    @Option(names = "--timeout", paramLabel = "SECONDS", description = "Stop after this long without a record.")
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            converter = UnitOptions.Seconds.class,
+            description = "Stop after this long without a record, such as 5, 500ms or 2m.")
     private @Nullable Double timeoutSeconds;
 
     @Option(
@@ -89,6 +97,7 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
 
     @Override
     public void run() {
+        topic = topicArgument.require(spec().commandLine());
         ConsumerConfig file = fileConfig();
         group = file.groupId();
         if (fromOption != null) {

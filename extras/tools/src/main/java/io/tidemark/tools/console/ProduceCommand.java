@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tidemark produce}: sends the lines of standard input. */
@@ -33,7 +34,9 @@ import picocli.CommandLine.Option;
         })
 public final class ProduceCommand extends ClientCommand implements Callable<Integer> {
 
-    @Option(names = "--topic", paramLabel = "NAME", required = true, description = "The topic to send to.")
+    @Mixin
+    private TopicArgument topicArgument = new TopicArgument();
+
     private String topic = "";
 
     @Option(
@@ -88,21 +91,30 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
 
     @Override
     public Integer call() throws IOException {
+        topic = topicArgument.require(spec().commandLine());
         RecordHeaders each = headers();
         byte[] separator = keySeparator == null ? null : typedBytes("--key-separator", keySeparator);
         ProducerConfig config = config();
         ByteLines lines = new ByteLines(terminal().in(), keepCr);
         Outcomes outcomes = new Outcomes();
         long sent = 0;
+        long blankLines = 0;
         try (Client client = cluster.connect();
                 Producer producer = client.producer(config)) {
             try {
                 for (byte[] line = lines.next(); line != null && outcomes.failure.get() == null; line = lines.next()) {
-                    if (sent == 0) {
-                        warnOfUtf16(line);
+                    byte[] content = sent + blankLines == 0 ? firstLine(line) : line;
+                    if (separator != null && isBlank(content) && indexOf(content, separator) < 0) {
+                        blankLines++;
+                    } else if (blankLines > 0) {
+                        throw missingSeparator(sent + 1);
+                    } else {
+                        send(producer, content, separator, sent + 1, each, outcomes.ofLine(sent + 1));
+                        sent++;
                     }
-                    send(producer, line, separator, sent + 1, each, outcomes.ofLine(sent + 1));
-                    sent++;
+                }
+                if (blankLines > 0) {
+                    err().println("ignored blank lines at the end of the input: lines=" + blankLines);
                 }
             } catch (CommandFailure badLine) {
                 outcomes.failure.compareAndSet(null, badLine);
@@ -129,6 +141,32 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
             properties.setProperty("compression.type", compression.name());
         }
         return ProducerConfig.from(properties);
+    }
+
+    /** Removes a byte order mark from keyed input, where it would send the first key to another partition. */
+    private byte[] firstLine(byte[] line) {
+        warnOfUtf16(line);
+        if (keySeparator == null
+                || line.length < 3
+                || !HexFormat.of().formatHex(line, 0, 3).equals("efbbbf")) {
+            return line;
+        }
+        err().println("ignored the byte order mark at the start of the input");
+        return Arrays.copyOfRange(line, 3, line.length);
+    }
+
+    private static boolean isBlank(byte[] line) {
+        for (byte each : line) {
+            if (each != ' ' && each != '\t' && each != '\r') {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private CommandFailure missingSeparator(long number) {
+        return new CommandFailure("a line has no key separator: line=" + number + ", keySeparator=" + keySeparator
+                + "; correct the input or omit --key-separator");
     }
 
     private void warnOfUtf16(byte[] firstLine) {
@@ -184,8 +222,7 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
         if (separator != null) {
             int at = indexOf(line, separator);
             if (at < 0) {
-                throw new CommandFailure("a line has no key separator: line=" + number + ", keySeparator="
-                        + keySeparator + "; correct the input or omit --key-separator");
+                throw missingSeparator(number);
             }
             key = Arrays.copyOf(line, at);
             value = Arrays.copyOfRange(line, at + separator.length, line.length);

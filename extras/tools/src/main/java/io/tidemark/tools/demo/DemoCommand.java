@@ -2,6 +2,7 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.cli.Subcommand;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.Machine;
@@ -25,16 +26,6 @@ import picocli.CommandLine.Option;
                     + "reads everything back, and compares the brokers' directories batch by batch. Exits with "
                     + "0 only if nothing acknowledged was lost, duplicated or out of order, the replicas are "
                     + "equal, and the kill caused the expected failover."
-        },
-        footerHeading = "%nExamples:%n",
-        footer = {
-            "  tidemark demo",
-            "  tidemark demo --embedded --input access.log",
-            "  tidemark demo --secure",
-            "  tidemark demo --swap",
-            "  tidemark demo --kill all --keep /tmp/demo --json result.json",
-            "  tidemark demo --coordination etcd",
-            "  tidemark demo --coordination zk://localhost:2181/test --record-size 100"
         })
 public final class DemoCommand extends Subcommand implements Callable<Integer> {
     private final Class<?> mainClass;
@@ -96,6 +87,7 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
     @Option(
             names = "--record-size",
             paramLabel = "BYTES",
+            converter = UnitOptions.Bytes.class,
             description = "Pad or truncate each value to this size (default: the length of its line).")
     private int recordSize;
 

@@ -1,6 +1,7 @@
 package io.tidemark.tools.demo;
 
 import io.tidemark.tools.cli.Subcommand;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.Machine;
 import java.time.Duration;
 import java.util.List;
@@ -45,6 +46,7 @@ public final class DrillCommand extends Subcommand implements Callable<Integer> 
     @Option(
             names = "--session-ttl",
             paramLabel = "SECONDS",
+            converter = UnitOptions.WholeSeconds.class,
             defaultValue = "30",
             description = "Time to live of the brokers' sessions (default: ${DEFAULT-VALUE}).")
     private int sessionTtlSeconds;
@@ -52,9 +54,10 @@ public final class DrillCommand extends Subcommand implements Callable<Integer> 
     @Option(
             names = "--limit-ms",
             paramLabel = "MS",
+            converter = UnitOptions.Millis.class,
             defaultValue = "250",
             description = "Maximum p95 failover time (default: ${DEFAULT-VALUE}).")
-    private int limitMs;
+    private long limitMs;
 
     public DrillCommand(Class<?> mainClass) {
         this.mainClass = mainClass;

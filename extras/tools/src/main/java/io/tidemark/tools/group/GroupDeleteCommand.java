@@ -2,6 +2,7 @@ package io.tidemark.tools.group;
 
 import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
+import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.ClientCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -27,10 +28,10 @@ final class GroupDeleteCommand extends ClientCommand implements Runnable {
             Admin admin = client.admin();
             if (topic == null) {
                 admin.deleteConsumerGroup(group);
-                out().println("deleted group=" + group);
+                out().println("deleted group=" + LogText.escape(group));
             } else {
                 admin.deleteConsumerGroupOffsets(group, Partitions.of(admin.describeTopic(topic)));
-                out().println("deleted offsets group=" + group + " topic=" + topic);
+                out().println("deleted offsets group=" + LogText.escape(group) + " topic=" + topic);
             }
         }
     }

@@ -1,10 +1,12 @@
 package io.tidemark.tools.log;
 
+import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.verify.LogDump;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -36,7 +38,8 @@ final class LogDumpCommand extends Subcommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        LogDump dump = json ? LogDump.json(out(), records) : LogDump.text(out(), records);
+        Consumer<String> lines = line -> out().println(LogText.escapeWhole(line));
+        LogDump dump = json ? LogDump.json(lines, records) : LogDump.text(lines, records);
         dump.indexes(indexes).openWith(new CodecOpener()).print(path);
         return 0;
     }

@@ -1,5 +1,6 @@
 package io.tidemark.tools.log;
 
+import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.verify.DirectoryCheck;
@@ -37,7 +38,7 @@ final class LogVerifyCommand extends Subcommand implements Callable<Integer> {
         new DirectoryCheck(
                         finding -> {
                             count++;
-                            out().println(finding.toLine());
+                            out().println(LogText.escapeWhole(finding.toLine()));
                         },
                         allowGaps,
                         new CodecOpener())

@@ -3,6 +3,7 @@ package io.tidemark.tools.metadata;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataSnapshot;
 import io.tidemark.migration.MetadataStore;
+import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.AtomicFile;
 import io.tidemark.tools.system.CommandFailure;
@@ -16,9 +17,7 @@ import picocli.CommandLine.Spec;
 /** {@code tidemark metadata export}. */
 @Command(
         name = "export",
-        description = {"Writes the metadata of a cluster as JSON. Brokers may be running."},
-        footerHeading = "%nExample:%n",
-        footer = "  tidemark metadata export --from zk://zk1:2181/tidemark --file metadata.json")
+        description = {"Writes the metadata of a cluster as JSON. Brokers may be running."})
 final class ExportCommand extends Subcommand implements Runnable {
     private final StoreOptions from = new StoreOptions("--", "--from", "--coordination");
 
@@ -39,7 +38,7 @@ final class ExportCommand extends Subcommand implements Runnable {
         try (MetadataStore source = from.open()) {
             snapshot = MetadataMigration.exportSnapshot(source, allowMoved);
         }
-        byte[] json = snapshot.toJson().getBytes(StandardCharsets.UTF_8);
+        byte[] json = SafeText.escape(snapshot.toJson()).getBytes(StandardCharsets.UTF_8);
         if (file.equals("-")) {
             out().writeBytes(json);
             if (out().checkError()) {

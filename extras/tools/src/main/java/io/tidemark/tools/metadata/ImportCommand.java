@@ -22,9 +22,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Writes an export to an empty coordination store.",
             "If the command is interrupted, run it again."
-        },
-        footerHeading = "%nExample:%n",
-        footer = "  tidemark metadata import --to etcd://etcd1:2379/tidemark --file metadata.json")
+        })
 final class ImportCommand extends Subcommand implements Runnable {
     private final StoreOptions to = new StoreOptions("--", "--to", "--coordination");
 

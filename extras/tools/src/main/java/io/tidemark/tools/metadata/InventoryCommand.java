@@ -3,6 +3,7 @@ package io.tidemark.tools.metadata;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.migration.DirectoryInventory;
+import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.AtomicFile;
 import io.tidemark.tools.system.CommandFailure;
@@ -17,9 +18,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Describes a stopped broker's data directory, for a rebuild on another machine.",
             "The directory is not changed. The inventory is valid until the broker is started again."
-        },
-        footerHeading = "%nExample:%n",
-        footer = "  tidemark metadata inventory /var/lib/tidemark --file broker-1.json")
+        })
 final class InventoryCommand extends Subcommand implements Runnable {
 
     @Parameters(paramLabel = "DIR", description = "The data directory.")
@@ -31,7 +30,7 @@ final class InventoryCommand extends Subcommand implements Runnable {
     @Override
     public void run() {
         DirectoryInventory inventory = DirectoryInventory.scan(directory);
-        byte[] json = inventory.toJson().getBytes(UTF_8);
+        byte[] json = SafeText.escape(inventory.toJson()).getBytes(UTF_8);
         if (file.equals("-")) {
             out().writeBytes(json);
             if (out().checkError()) {

@@ -7,6 +7,7 @@ import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationException;
 import io.tidemark.migration.MigrationOptions;
 import io.tidemark.migration.RebuildReport;
+import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
@@ -31,11 +32,6 @@ import picocli.CommandLine.Spec;
             "Logs are not changed, and are checked only as at a start; 'tidemark log verify' reads them in full.",
             "If the command is interrupted, run it again.",
             "Exit code 1, also in a dry run, when --accept-data-loss is required and missing."
-        },
-        footerHeading = "%nExamples:%n",
-        footer = {
-            "  tidemark metadata rebuild --to zk://zk1:2181/tidemark /data/1 2.json 3.json",
-            "  tidemark metadata rebuild --to local:/data/coordination /data"
         })
 final class RebuildCommand extends Subcommand implements Runnable {
     private final StoreOptions to = new StoreOptions("--", "--to", "--coordination");
@@ -117,7 +113,7 @@ final class RebuildCommand extends Subcommand implements Runnable {
                     + " replicas=" + partition.replicas() + " isr=" + partition.isr() + " endOffset="
                     + partition.endOffset() + (partition.isLossDeclared() ? " lossDeclared=true" : ""));
         }
-        report.warnings().forEach(warning -> err().println("warning: " + warning));
-        report.risks().forEach(risk -> err().println("risk: " + risk));
+        report.warnings().forEach(warning -> err().println("warning: " + SafeText.escape(warning)));
+        report.risks().forEach(risk -> err().println("risk: " + SafeText.escape(risk)));
     }
 }

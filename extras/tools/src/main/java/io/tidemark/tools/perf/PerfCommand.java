@@ -7,6 +7,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.JsonText;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.Machine;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -30,15 +31,17 @@ public final class PerfCommand extends ClientCommand implements Runnable {
     @Option(
             names = "--seconds",
             paramLabel = "N",
+            converter = UnitOptions.WholeSeconds.class,
             defaultValue = "5",
-            description = "Maximum duration of each phase (default: ${DEFAULT-VALUE}).")
+            description = "Maximum duration of each phase, such as 30 or 2m (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
     @Option(
             names = "--record-size",
             paramLabel = "BYTES",
+            converter = UnitOptions.Bytes.class,
             defaultValue = "100",
-            description = "The size of each value (default: ${DEFAULT-VALUE}).")
+            description = "The size of each value, such as 100 or 1KiB (default: ${DEFAULT-VALUE}).")
     private int recordBytes;
 
     @Option(

@@ -1,6 +1,7 @@
 package io.tidemark.tools.user;
 
 import io.tidemark.security.ScramCredentialsFile;
+import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.JsonText;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.CommandFailure;
@@ -33,7 +34,7 @@ public final class UserCommand extends Subcommand {
         char[] password = PasswordInput.read(terminal(), passwordFile);
         try {
             boolean isNew = ScramCredentialsFile.at(file.path).put(user, password);
-            out().println((isNew ? "added user " : "changed the password of user ") + user);
+            out().println((isNew ? "added user " : "changed the password of user ") + LogText.escape(user));
         } finally {
             Arrays.fill(password, '\0');
         }
@@ -46,7 +47,7 @@ public final class UserCommand extends Subcommand {
             throw new CommandFailure(
                     "no such user: user=" + user + ", file=" + file.path + "; see 'tidemark user list'");
         }
-        out().println("removed user " + user);
+        out().println("removed user " + LogText.escape(user));
     }
 
     @Command(name = "list", description = "Lists the user names.")
@@ -56,7 +57,7 @@ public final class UserCommand extends Subcommand {
         if (json) {
             JsonText.print(out(), out -> out.writeArray(users.toArray(String[]::new), 0, users.size()));
         } else {
-            users.forEach(out()::println);
+            users.stream().map(LogText::escape).forEach(out()::println);
         }
     }
 

@@ -1,7 +1,6 @@
 package io.tidemark.tools.verify;
 
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -12,11 +11,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the batches of log files, one line each, as {@code name=value} or as JSON. */
 public final class LogDump {
-    private final PrintStream out;
+    private final Consumer<String> out;
     private final boolean withRecords;
     private final boolean asJson;
     private boolean withIndexes;
@@ -24,7 +24,7 @@ public final class LogDump {
         throw new IllegalArgumentException("no decompressor is configured");
     };
 
-    private LogDump(PrintStream out, boolean withRecords, boolean asJson) {
+    private LogDump(Consumer<String> out, boolean withRecords, boolean asJson) {
         this.out = out;
         this.withRecords = withRecords;
         this.asJson = asJson;
@@ -42,11 +42,11 @@ public final class LogDump {
         return this;
     }
 
-    public static LogDump text(PrintStream out, boolean withRecords) {
+    public static LogDump text(Consumer<String> out, boolean withRecords) {
         return new LogDump(out, withRecords, false);
     }
 
-    public static LogDump json(PrintStream out, boolean withRecords) {
+    public static LogDump json(Consumer<String> out, boolean withRecords) {
         return new LogDump(out, withRecords, true);
     }
 
@@ -110,7 +110,7 @@ public final class LogDump {
         try (PartitionReader reader = new PartitionReader(segments)) {
             for (LoggedBatch batch = reader.next(); batch != null; batch = reader.next()) {
                 if (!asJson && !batch.file().equals(shown)) {
-                    out.println("file=" + batch.file());
+                    out.accept("file=" + batch.file());
                 }
                 shown = batch.file();
                 boolean isAborted = transactions.isAborted(batch);
@@ -122,7 +122,7 @@ public final class LogDump {
                 }
             }
             if (!asJson) {
-                out.println("total batches=" + batches + " records=" + records + " endOffset=" + reader.endOffset()
+                out.accept("total batches=" + batches + " records=" + records + " endOffset=" + reader.endOffset()
                         + " unusedBytes=" + reader.tailSize());
             }
         }
@@ -141,7 +141,7 @@ public final class LogDump {
 
     private void dumpIndex(Path file) throws IOException {
         if (!asJson) {
-            out.println("file=" + file);
+            out.accept("file=" + file);
         }
         for (Map<String, Object> entry : IndexReader.read(file)) {
             Map<String, Object> fields = new LinkedHashMap<>();
@@ -195,10 +195,7 @@ public final class LogDump {
             }
             fields.put("key", text(record.key()));
             fields.put("value", text(record.value()));
-            if (!asJson) {
-                out.print("  ");
-            }
-            print(fields);
+            print("  ", fields);
         }
     }
 
@@ -209,6 +206,10 @@ public final class LogDump {
     }
 
     private void print(Map<String, Object> fields) {
+        print("", fields);
+    }
+
+    private void print(String indent, Map<String, Object> fields) {
         StringBuilder line = new StringBuilder();
         fields.forEach((name, value) -> {
             line.append(line.length() == 0 ? "" : asJson ? "," : " ");
@@ -219,7 +220,7 @@ public final class LogDump {
                 appendText(line, value);
             }
         });
-        out.println(asJson ? "{" + line + "}" : line.toString());
+        out.accept(asJson ? "{" + line + "}" : indent + line);
     }
 
     private static void appendJson(StringBuilder line, @Nullable Object value) {

@@ -1,0 +1,85 @@
+package io.tidemark.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.tools.system.Terminal;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+
+/** The examples in the help, and shell completion. */
+final class HelpTest {
+    @Test
+    void shouldShowExamplesThatParseForEveryCommand() {
+        checkExamples(parser());
+    }
+
+    private static void checkExamples(CommandLine command) {
+        String name = command.getCommandSpec().qualifiedName();
+        String[] sections = command.getUsageMessage(Ansi.OFF).split("(?m)^Examples:\\R", -1);
+        assertEquals(2, sections.length, name);
+        List<String> examples =
+                sections[1].lines().takeWhile(line -> !line.isEmpty()).toList();
+        assertFalse(examples.isEmpty(), name);
+        if (command.getSubcommands().isEmpty()) {
+            for (String example : examples) {
+                String[] args = example.replaceFirst(".*?tidemark ", "")
+                        .replaceFirst("( [<>] .*|\\)\")$", "")
+                        .split(" ", -1);
+                List<CommandLine> parsed = parser(args).parseArgs(args).asCommandLineList();
+                assertEquals(
+                        name, parsed.get(parsed.size() - 1).getCommandSpec().qualifiedName());
+            }
+        }
+        command.getSubcommands().values().stream()
+                .filter(child -> !child.getCommandSpec().usageMessage().hidden())
+                .forEach(HelpTest::checkExamples);
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void shouldCompleteInBash(@TempDir Path directory) throws Exception {
+        Files.writeString(directory.resolve("my plan.json"), "");
+        Files.writeString(
+                directory.resolve("script"), CommandRun.of("completion").out() + """
+                try() {
+                  COMP_WORDS=(tidemark "$@"); COMP_CWORD=$#; COMP_LINE="tidemark $*"; COMPREPLY=()
+                  _complete_tidemark 2> /dev/null
+                  (IFS=,; echo "${COMPREPLY[*]}")
+                }
+                try pro
+                try demo
+                try topic add-
+                try topic reassign th
+                try consume orders --with-o
+                try topic reassign start --plan my
+                """);
+        Process bash = new ProcessBuilder("bash", "script")
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .start();
+
+        assertEquals(
+                List.of("produce", "demo", "add-partitions", "throttle", "--with-offsets", "my plan.json"),
+                new String(bash.getInputStream().readAllBytes(), UTF_8).lines().toList());
+        assertTrue(CommandRun.of("completion", "fish").err().contains("only for bash and zsh"));
+    }
+
+    private static CommandLine parser(String... args) {
+        PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
+        return Tidemark.commandLine(new Terminal(InputStream.nullInputStream(), none, none, false), Map.of(), args);
+    }
+}
