@@ -1,6 +1,6 @@
 package io.tidemark.coordination;
 
-import java.nio.file.InvalidPathException;
+import io.tidemark.coordination.spi.TypedPath;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,14 +117,10 @@ public record CoordinationSecurity(Optional<Credentials> credentials, Optional<T
         if (text == null) {
             return Optional.empty();
         }
-        try {
-            if (!text.isBlank()) {
-                return Optional.of(Path.of(text.strip()));
-            }
-        } catch (InvalidPathException notAPath) {
-            throw new IllegalArgumentException(name + " must be a path: " + name + "=" + text, notAPath);
+        if (text.isBlank()) {
+            throw new IllegalArgumentException(name + " must be a path, but is empty");
         }
-        throw new IllegalArgumentException(name + " must be a path, but is empty");
+        return Optional.of(TypedPath.parse(name, text.strip()));
     }
 
     private static boolean isTrue(Map<String, String> settings, String name, boolean otherwise) {

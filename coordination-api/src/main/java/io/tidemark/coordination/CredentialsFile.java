@@ -1,5 +1,6 @@
 package io.tidemark.coordination;
 
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TypedText;
 import java.io.IOException;
@@ -36,8 +37,17 @@ final class CredentialsFile {
         }
         Secret password = passwordFile == null
                 ? Secret.from(() -> load(file).getProperty(PASSWORD, ""), "file=" + file.toAbsolutePath())
-                : Secret.file(file.resolveSibling(passwordFile.strip()));
+                : Secret.file(passwordFile(file, passwordFile.strip()));
         return new Credentials(user, password, method(file, lines.getProperty(METHOD, "password")));
+    }
+
+    private static Path passwordFile(Path file, String text) {
+        try {
+            boolean isLiteral = !text.startsWith("~") && !text.matches("[\"'].*");
+            return file.resolveSibling(isLiteral ? Path.of(text) : TypedPath.parse(text));
+        } catch (IllegalArgumentException invalid) {
+            throw unusable(file, "password.file is not a plain path");
+        }
     }
 
     private static Credentials.Method method(Path file, String text) {

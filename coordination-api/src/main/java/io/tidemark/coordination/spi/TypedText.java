@@ -29,7 +29,8 @@ public final class TypedText {
     }
 
     /**
-     * Parses a properties file. Comments may be in any encoding.
+     * Parses a properties file. Comments may be in any encoding. Backslashes in a path or a certificate subject need
+     * not be doubled.
      *
      * @throws IllegalArgumentException if the file is malformed; the message never quotes its contents
      */
@@ -43,9 +44,10 @@ public final class TypedText {
                 throw new IllegalArgumentException("line " + (i + 1) + " is not UTF-8 (save the file as UTF-8)");
             }
         }
+        String escaped = Backslashes.escape(text.lines().toList());
         Properties properties = new Properties();
         try {
-            properties.load(new StringReader(text));
+            properties.load(new StringReader(escaped));
         } catch (IOException | IllegalArgumentException malformed) {
             // Drop the cause: its message may quote the file.
             throw new IllegalArgumentException("it has a malformed \\u escape (write a backslash as \\\\)");
