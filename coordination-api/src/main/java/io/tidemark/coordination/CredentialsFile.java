@@ -1,7 +1,7 @@
 package io.tidemark.coordination;
 
-import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.TypedText;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -88,13 +88,22 @@ class TypedPathTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "C:\\new\\data", "C:\\users\\x", "C:\\u1234", "C:\\", "C:\\My Data\\", "\\\\server\\share",
-                "\\\\nas\\users\\", "..\\temp\\x", "data\\", "~\\data"
+                "C:\\new\\data",
+                "C:\\users\\x",
+                "C:\\u1234",
+                "C:\\",
+                "C:\\My Data\\",
+                "\\\\server\\share",
+                "\\\\nas\\users\\",
+                "..\\temp\\x",
+                "data\\",
+                "~\\data"
             })
     void shouldReadAWindowsPathWithSingleOrDoubledBackslashes(String path) throws IOException {
         Map<String, String> expected = Map.of("data.directory", path, "coordination", "local:" + path, "port", "1");
         for (String typed : List.of(path, path.replace("\\", "\\\\"))) {
-            String text = "# C:\\users\\\r\ndata.directory = " + typed + "\r\ncoordination=local:" + typed + "\r\nport=1";
+            String text =
+                    "# C:\\users\\\r\ndata.directory = " + typed + "\r\ncoordination=local:" + typed + "\r\nport=1";
             assertEquals(expected, TypedText.properties(text.getBytes(UTF_16)));
         }
         Properties stored = new Properties();
@@ -123,7 +132,8 @@ class TypedPathTest {
     @Test
     @DisabledOnOs(OS.WINDOWS)
     void shouldStayInADirectoryThatWasCreatedWithoutTheBackslashes() throws IOException {
-        Path data = Files.createDirectories(directory.resolve("mydata/orders-0")).getParent();
+        Path data =
+                Files.createDirectories(directory.resolve("mydata/orders-0")).getParent();
         Path parent = Path.of("").toAbsolutePath().relativize(directory);
 
         assertEquals(

@@ -23,8 +23,7 @@ final class Backslashes {
     private static final Pattern PRINCIPALS_ENTRY = Pattern.compile("\\s*(super|broker)\\.users[\\s=:]");
     private static final Pattern SUBJECT_ESCAPE = Pattern.compile("\\\\\\\\|\\\\([,+\"<>;]|\\p{XDigit}{2})");
     private static final Pattern DRIVE = Pattern.compile("/*[A-Za-z]:\\\\(?!\\\\)");
-    private static final Pattern ESCAPED =
-            Pattern.compile("(?:[^\\\\]++|\\\\[\\\\:=#! ]|\\\\u\\p{XDigit}{4})*+\\\\?");
+    private static final Pattern ESCAPED = Pattern.compile("(?:[^\\\\]++|\\\\[\\\\:=#! ]|\\\\u\\p{XDigit}{4})*+\\\\?");
     private static final Pattern NO_CONTINUATION = Pattern.compile("\\s*([#!].*|[\\w.]+\\s*=.*)?");
 
     private Backslashes() {}

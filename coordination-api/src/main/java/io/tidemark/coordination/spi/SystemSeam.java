@@ -1,10 +1,10 @@
 package io.tidemark.coordination.spi;
 
-import java.nio.file.DirectoryStream;
-import java.nio.file.LinkOption;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +38,8 @@ public final class AccessControl {
         brokers = config.brokerUsers().isEmpty()
                 ? config.username()
                         .filter(user -> config.protocol().usesSasl())
-                        .map(Set::of)
-                        .orElse(ownSubjects)
+                        .map(user -> keys(Stream.of(user)))
+                        .orElseGet(() -> keys(ownSubjects.stream()))
                 : names(config.brokerUsers());
         checksBrokers = authorizer != null || !config.brokerUsers().isEmpty() || peersAuthenticate(config);
     }
@@ -67,7 +68,11 @@ public final class AccessControl {
     }
 
     private static Set<String> names(List<String> principals) {
-        return principals.stream().map(PrincipalNames::normalize).collect(Collectors.toUnmodifiableSet());
+        return keys(principals.stream().map(PrincipalNames::normalize));
+    }
+
+    private static Set<String> keys(Stream<String> names) {
+        return names.map(PrincipalNames::key).collect(Collectors.toUnmodifiableSet());
     }
 
     private static Authorizer instantiate(String className) {
@@ -90,13 +95,14 @@ public final class AccessControl {
 
     /** Returns the checks for a connection, or null if the principal has all the rights of clients. */
     public @Nullable Caller caller(Principal principal, String peer) {
-        return authorizer == null || superUsers.contains(principal.name()) || brokers.contains(principal.name())
+        String key = PrincipalNames.key(principal.name());
+        return authorizer == null || superUsers.contains(key) || brokers.contains(key)
                 ? null
                 : new Caller(principal, peer, authorizer, log);
     }
 
     public boolean mayActAsBroker(Principal principal) {
-        return !checksBrokers || brokers.contains(principal.name());
+        return !checksBrokers || brokers.contains(PrincipalNames.key(principal.name()));
     }
 
     /** Logs that a principal claimed the role of a broker, and returns the text for the reply. */

@@ -14,13 +14,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The contents of a rules file. Everything that no rule allows is denied. Immutable; decisions do not allocate. */
+/** The contents of a rules file. Everything that no rule allows is denied. Thread-safe. */
 final class AccessRules implements Authorizer {
     private static final String WILDCARD = "*";
+    private static final int KEYS_MAX = 1024;
     private static final String SYNTAX = "write PRINCIPAL RIGHTS topic NAME, PRINCIPAL RIGHTS group NAME or PRINCIPAL"
             + " RIGHTS cluster, with double quotes around a name that has spaces";
 
@@ -36,6 +38,7 @@ final class AccessRules implements Authorizer {
 
     private final Map<String, Grants> byPrincipal = new HashMap<>();
     private final List<AccessRule> inOrder = new ArrayList<>();
+    private final Map<String, String> keys = new ConcurrentHashMap<>();
 
     /** Throws {@link IllegalArgumentException} with the number of the first invalid line. */
     AccessRules(String text) {
@@ -89,7 +92,8 @@ final class AccessRules implements Authorizer {
         require(
                 type != ResourceType.TOPIC || TopicPartition.isValidTopic(isPrefix ? name + "x" : name),
                 "invalid topic name: name=" + pattern + "; use one name per line");
-        Grants grants = byPrincipal.computeIfAbsent(principal, key -> new Grants(new HashMap<>(), new ArrayList<>()));
+        Grants grants = byPrincipal.computeIfAbsent(
+                PrincipalNames.key(principal), key -> new Grants(new HashMap<>(), new ArrayList<>()));
         List<AccessRule> rules =
                 isPrefix ? grants.prefixes() : grants.byName().computeIfAbsent(name, key -> new ArrayList<>());
         AccessRule rule = new AccessRule(principal, rights, type, name, isPrefix);
@@ -129,8 +133,18 @@ final class AccessRules implements Authorizer {
 
     @Override
     public boolean allows(Principal principal, Right right, ResourceType type, String name) {
-        return grants(byPrincipal.get(principal.name()), right, type, name)
+        return grants(byPrincipal.get(key(principal.name())), right, type, name)
                 || (!principal.isAnonymous() && grants(byPrincipal.get(WILDCARD), right, type, name));
+    }
+
+    private String key(String name) {
+        if (PrincipalNames.isOwnKey(name)) {
+            return name;
+        }
+        if (keys.size() > KEYS_MAX) {
+            keys.clear();
+        }
+        return keys.computeIfAbsent(name, PrincipalNames::key);
     }
 
     private static boolean grants(@Nullable Grants grants, Right right, ResourceType type, String name) {
