@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * the same JVM, because a new store does not track them. Reusable: each {@link Log#read} closes the previous lease. Not
  * thread-safe.
  *
- * <p>On Windows and on disks without sparse files, the slice holds a copy of the batches on the heap.
+ * <p>On Windows and on disks without sparse files, the slice holds a copy of the batches.
  */
 public final class LogSlice implements AutoCloseable {
     private @Nullable MappedFile mapping;
@@ -61,9 +61,10 @@ public final class LogSlice implements AutoCloseable {
     /** Hands the batches and the lease over to a tail's window. */
     void moveTo(TailWindow window) {
         final Segment segment = Objects.requireNonNull(source);
-        // A copy needs no lease, and would have to be read again whenever the window gave one up.
-        final MappedFile bytes = segment.isCopied() ? new MappedFile(held().newView(), () -> {}) : held();
-        window.begin(bytes, segment.verified(), origin, index, index + length);
+        window.begin(held(), segment.verified(), origin, index, index + length);
+        if (segment.isCopied()) {
+            window.keepUntilCleared();
+        }
         close();
     }
 

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the compacted copy of one or more segments to a temporary file, and builds its indexes. */
 public final class CleanedSegment {
@@ -23,12 +24,11 @@ public final class CleanedSegment {
     private final DiskReserve reserve;
     private final long baseOffset;
     private final Path path;
-    private final FileHandle file;
     private final IndexBuilder indexes;
     private final ByteBuffer pending;
+    private @Nullable FileHandle handle;
     private int written;
     private int flushed;
-    private boolean isClosed;
 
     public CleanedSegment(SegmentDirectory logDir, DiskReserve reserve, long baseOffset, int segmentBytes)
             throws IOException {
@@ -39,7 +39,7 @@ public final class CleanedSegment {
         pending = ByteBuffer.allocate(Math.min(BUFFER_BYTES, segmentBytes));
         path = logDir.path(baseOffset, SegmentFileName.CLEANED);
         logDir.fileSystem().delete(path);
-        file = logDir.fileSystem().open(path, OpenMode.CREATE_NEW);
+        handle = logDir.fileSystem().open(path, OpenMode.CREATE_NEW);
     }
 
     void append(DirectBuffer batch, int index, int length) throws IOException {
@@ -63,6 +63,7 @@ public final class CleanedSegment {
     private void writePending() throws IOException {
         final int bytes = pending.position();
         reserve.takeForCompaction(bytes);
+        final FileHandle file = file();
         file.write(pending.flip(), written);
         pending.clear();
         written += bytes;
@@ -75,17 +76,34 @@ public final class CleanedSegment {
     /** Flushes and closes the file. The result can be used once the file has been renamed to its path. */
     public Segment finish(long modifiedMs) throws IOException {
         writePending();
+        // Windows would set the time again when it closes a handle that has written.
+        rest();
         logDir.fileSystem().setLastModifiedMs(path, modifiedMs);
-        file.force();
+        file().force();
         close();
         indexes.finish();
         return new Segment(logDir, baseOffset, written, indexes.index(), indexes.times(), true);
     }
 
+    private FileHandle file() throws IOException {
+        if (handle == null) {
+            handle = logDir.fileSystem().open(path, OpenMode.WRITE);
+        }
+        return handle;
+    }
+
+    /** On Windows, closes the file until the next write, because it would keep the log from being deleted. */
+    public void rest() throws IOException {
+        if (logDir.fileSystem().isWindows()) {
+            close();
+        }
+    }
+
     public void close() throws IOException {
-        if (!isClosed) {
-            isClosed = true;
-            file.close();
+        final FileHandle open = handle;
+        handle = null;
+        if (open != null) {
+            open.close();
         }
     }
 

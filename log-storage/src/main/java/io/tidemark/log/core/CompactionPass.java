@@ -87,6 +87,8 @@ public final class CompactionPass {
         }
         if (current == group.size()) {
             finishGroup();
+        } else if (output != null) {
+            output.rest();
         }
         return true;
     }

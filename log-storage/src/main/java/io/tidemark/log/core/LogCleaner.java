@@ -7,6 +7,7 @@ import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.compaction.CompactionPolicy;
 import io.tidemark.log.compaction.KeyMap;
 import io.tidemark.log.compaction.RecordFilter;
+import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.retention.LogFacts;
@@ -213,6 +214,8 @@ public final class LogCleaner {
                 }
                 runToEnd(pass);
             } while (log.cleanedOffset() < endOffset);
+        } catch (final FileInUseException e) {
+            throw state.noDescriptor("log was not compacted", e);
         } catch (final NoSpaceException | NoDescriptorException e) {
             throw new DiskFullException(problem(e) + "; free some space or file descriptors and try again", e);
         } catch (final IOException | InternalError e) {

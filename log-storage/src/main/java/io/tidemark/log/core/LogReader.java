@@ -28,7 +28,7 @@ import org.agrona.DirectBuffer;
  */
 public final class LogReader {
     private static final int WALK_BYTES = 1 << 20;
-    /** An idle tail keeps its last copy. */
+    /** A tail keeps its copy until it has passed it. */
     private static final int COPIED_WALK_BYTES = 64 << 10;
 
     private final LogState state;

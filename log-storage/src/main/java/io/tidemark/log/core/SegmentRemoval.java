@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.recovery.MergeMarker;
@@ -56,14 +57,22 @@ final class SegmentRemoval {
         }
     }
 
-    /** Continues a removal that ran out of file descriptors. Takes the flush lock itself. */
+    /** Continues a removal that ran out of descriptors or found a file in use. Takes the flush lock itself. */
     void resume() throws IOException {
         if (merge != null || !expired.isEmpty()) {
             synchronized (state.flushLock()) {
                 if (!state.isClosed() && !state.isFailed()) {
-                    removeExpired();
+                    removeUnlessInUse();
                 }
             }
+        }
+    }
+
+    private void removeUnlessInUse() throws IOException {
+        try {
+            removeExpired();
+        } catch (final FileInUseException e) {
+            // Another program can keep a file open for hours, and the log's flushes must go on.
         }
     }
 

@@ -43,6 +43,7 @@ public final class TailWindow {
     private final CRC32C crc = new CRC32C();
     private final UnsafeBuffer mapped = new UnsafeBuffer(EMPTY);
     private final AtomicReference<@Nullable MappedFile> lease = new AtomicReference<>();
+    private final AtomicReference<@Nullable MappedFile> keptCopy = new AtomicReference<>();
     private byte[] bytes = new byte[Long.BYTES];
     private final UnsafeBuffer copy = new UnsafeBuffer(bytes);
     private @Nullable MappedFile mapping;
@@ -71,6 +72,13 @@ public final class TailWindow {
         start = from;
         readEnd = to;
         retain();
+    }
+
+    /** Takes a second lease on a copy of a segment, which nothing else keeps while the window rests. */
+    public void keepUntilCleared() {
+        if (Objects.requireNonNull(mapping).tryRetain()) {
+            keptCopy.set(mapping);
+        }
     }
 
     public DirectBuffer buffer() {
@@ -253,6 +261,9 @@ public final class TailWindow {
         if (isMapped) {
             isMapped = false;
         }
+        if (keptCopy.get() != null) {
+            release(keptCopy);
+        }
         mapping = null;
         verified = null;
         origin = 0;
@@ -269,9 +280,13 @@ public final class TailWindow {
     /** Releases the lease once the view is unreachable, in case the thread that reads it makes no further call. */
     public void abandon() {
         isAbandoned = true;
-        if (isMapped) {
+        if (isMapped || keptCopy.get() != null) {
             final AtomicReference<@Nullable MappedFile> held = lease;
-            Abandoned.CLEANER.register(mapped, () -> release(held));
+            final AtomicReference<@Nullable MappedFile> kept = keptCopy;
+            Abandoned.CLEANER.register(mapped, () -> {
+                release(held);
+                release(kept);
+            });
         }
     }
 }

@@ -94,7 +94,8 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public boolean exists(Path path) {
-        return Files.exists(path);
+        // On Windows, Files.exists opens the file, and so denies one that another program has opened exclusively.
+        return isWindows() ? Files.isRegularFile(path) || Files.isDirectory(path) : Files.exists(path);
     }
 
     @Override

@@ -4,11 +4,15 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.internal.ScratchFile;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
+import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -37,17 +41,39 @@ public final class FileView extends UnsafeBuffer {
 
     /** Returns a buffer that holds just one batch of a segment's mapping or view. */
     public static DirectBuffer batchAt(DirectBuffer segment, int position, int length) {
-        return segment instanceof FileView view
-                ? new UnsafeBuffer(view.copy(position, length))
-                : new UnsafeBuffer(segment, position, length);
+        if (segment instanceof FileView view) {
+            view.requirePlausible(position, length);
+            return new UnsafeBuffer(view.copy(position, length));
+        }
+        return new UnsafeBuffer(segment, position, length);
     }
 
-    /** Returns a lease on a copy of whole batches, which counts towards the store's limit until it is released. */
+    /** Returns a lease on a copy of whole batches. Above the store's limit on the heap, it is in a temporary file. */
     public MappedFile lease(int position, int length) {
-        final ByteBuffer copy = ByteBuffer.wrap(copy(position, length));
+        requirePlausible(position, length);
         final MappingCache cache = segment.cache();
-        cache.addCopiedBytes(length);
-        return new MappedFile(copy, () -> cache.addCopiedBytes(-length));
+        if (!cache.tryTakeCopyBytes(length)) {
+            return leaseOutsideHeap(position, length);
+        }
+        try {
+            return new MappedFile(ByteBuffer.wrap(copy(position, length)), () -> cache.giveBackCopyBytes(length));
+        } catch (final RuntimeException e) {
+            cache.giveBackCopyBytes(length);
+            throw e;
+        }
+    }
+
+    private MappedFile leaseOutsideHeap(int position, int length) {
+        try {
+            final MappedByteBuffer copy =
+                    ScratchFile.map(length, (at, into, count) -> source.read(position + at, into, count));
+            return new MappedFile(copy, () -> IoUtil.unmap(copy));
+        } catch (final IOException e) {
+            throw new StorageException(
+                    "batches cannot be copied to a temporary file: file=" + segment.path() + ", sizeBytes=" + length
+                            + "; close unused slices, or check the directory of java.io.tmpdir",
+                    e);
+        }
     }
 
     /** Returns how much of a read to copy. The first batch is copied in any case. */
@@ -56,16 +82,13 @@ public final class FileView extends UnsafeBuffer {
     }
 
     private byte[] copy(int position, int length) {
-        if (length > MappingCache.COPY_BYTES_MAX) {
-            requireChecksum(position, length);
-        }
         final byte[] copy;
         try {
             copy = new byte[length];
         } catch (final OutOfMemoryError e) {
             throw new StorageException(
                     "the heap has no room for a copy of the batches: file=" + segment.path() + ", position=" + position
-                            + ", sizeBytes=" + length + "; close unused slices or raise -Xmx",
+                            + ", sizeBytes=" + length + "; raise -Xmx",
                     e);
         }
         if (holds(position, length)) {
@@ -76,8 +99,11 @@ public final class FileView extends UnsafeBuffer {
         return copy;
     }
 
-    /** Keeps a corrupt length from exhausting the heap. */
-    private void requireChecksum(int position, int length) {
+    /** Keeps a corrupt length from causing a huge copy. Only a single batch can exceed the limit. */
+    private void requirePlausible(int position, int length) {
+        if (length <= MappingCache.COPY_BYTES_MAX) {
+            return;
+        }
         final int stored = getInt(position + BatchDescriptor.CRC, ByteOrder.BIG_ENDIAN);
         final CRC32C crc = new CRC32C();
         final int end = position + length;

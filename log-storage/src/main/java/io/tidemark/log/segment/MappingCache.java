@@ -14,8 +14,8 @@ public final class MappingCache {
     static final int COPY_BYTES_MAX = 1_000_000;
 
     private static final int COPY_BYTES_MIN = 16 << 10;
-    /** While open slices hold this much, reads copy only {@link #COPY_BYTES_MIN}. */
-    private static final int COPIED_BYTES_MAX = 8 << 20;
+    /** While open slices hold this much, reads copy only {@link #COPY_BYTES_MIN} or one batch. */
+    private static final int COPIED_BYTES_MAX = 4 << 20;
 
     private static final int ENLARGED_PART = 8;
     private static final int ENLARGED_BYTES_MAX = 1 << 30;
@@ -53,8 +53,17 @@ public final class MappingCache {
         return canMap;
     }
 
-    void addCopiedBytes(int bytes) {
-        copiedBytes.addAndGet(bytes);
+    /** Claims heap for a copy, unless open slices hold too much. A small copy is always granted. */
+    boolean tryTakeCopyBytes(int bytes) {
+        if (copiedBytes.addAndGet(bytes) > 2 * COPIED_BYTES_MAX && bytes > COPY_BYTES_MIN) {
+            giveBackCopyBytes(bytes);
+            return false;
+        }
+        return true;
+    }
+
+    void giveBackCopyBytes(int bytes) {
+        copiedBytes.addAndGet(-bytes);
     }
 
     int copyBytesMax() {
