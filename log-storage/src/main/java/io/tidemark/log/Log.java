@@ -643,7 +643,8 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Reads whole batches in place, without copying or allocating. Thread-safe.
+     * Reads whole batches in place, without copying or allocating. On Windows and on disks without sparse files, it
+     * copies them, and may return less than would fit. Thread-safe.
      *
      * @param fromOffset an offset in the first batch; within a gap, reading starts at the next batch
      * @param maxBytes the total size limit; the first batch is returned even if it is larger

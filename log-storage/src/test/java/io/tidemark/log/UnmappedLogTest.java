@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what is special about logs whose files are not mapped, under the rules of Windows. */
+/** Tests what is special about logs whose files are not mapped, under the rules of Windows (ST-41). */
 class UnmappedLogTest {
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
     private static final UUID TOPIC_ID = new UUID(1, 2);
@@ -78,7 +78,8 @@ class UnmappedLogTest {
 
     @Test
     void shouldTruncateCompactAndDeleteWhileASliceIsOpen() throws IOException {
-        final Log log = open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).cleanupPolicy(CleanupPolicy.COMPACT));
+        final Log log =
+                open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).cleanupPolicy(CleanupPolicy.COMPACT));
         for (int i = 0; i < 20; i++) {
             log.append(value(1, 0), value(200, i));
         }
@@ -161,13 +162,15 @@ class UnmappedLogTest {
             log.deleteRecordsBefore(log.logEndOffset() - 1);
             store.maintain();
             assertFalse(files.isFaultPending());
-            assertArrayEquals(value(600, i), log.read(log.logStartOffset(), 1).get(0).value());
+            assertArrayEquals(
+                    value(600, i), log.read(log.logStartOffset(), 1).get(0).value());
         }
     }
 
     @Test
     void shouldKeepFlushingWhileAnotherProgramHoldsAnExpiredSegment() throws IOException {
-        final Log log = open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).flushInterval(Duration.ofMillis(1)));
+        final Log log =
+                open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).flushInterval(Duration.ofMillis(1)));
         for (int i = 0; i < 4; i++) {
             log.append(value(600, i));
         }
