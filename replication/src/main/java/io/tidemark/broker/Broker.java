@@ -132,7 +132,7 @@ public final class Broker implements AutoCloseable {
                     .http()
                     .ifPresent(http -> http.attach(
                             broker,
-                            lifecycle.metrics()::image,
+                            lifecycle.metrics(),
                             broker.sampler,
                             SystemDependencies.nanoClock(),
                             SystemDependencies.epochClock()));

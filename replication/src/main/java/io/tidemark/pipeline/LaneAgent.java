@@ -3,11 +3,13 @@ package io.tidemark.pipeline;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.metrics.internal.Traffic;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.transport.Transport;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -63,6 +65,11 @@ public final class LaneAgent implements Agent {
     /** Adds the size in bytes of each open log. Any thread. */
     public void addReplicaSizes(Map<PartitionId, Long> sizes) {
         context.counters().metrics().addReplicaSizes(sizes);
+    }
+
+    /** Adds the traffic of each topic, by id. Any thread. */
+    public void addTopicTraffic(Map<UUID, Traffic.Counts> traffic) {
+        context.counters().metrics().addTopicTraffic(traffic);
     }
 
     public LaneProxy proxy() {

@@ -76,6 +76,10 @@ final class LaneMetrics {
         replicas.forEach((id, partition) -> sizes.put(id, partition.log.sizeBytes()));
     }
 
+    void addTopicTraffic(Map<UUID, Traffic.Counts> traffic) {
+        topics.forEach((id, topic) -> traffic.merge(id, topic.traffic.counts(), Traffic.Counts::plus));
+    }
+
     /** A stalled or failed lane keeps its old roles, so the caller decides which partitions count as led. */
     void addTo(SnapshotBuilder snapshot, ClusterImage image, Map<PartitionId, PartitionState> led) {
         total.addAsTotal(snapshot);

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 /** The HTTP endpoints of real brokers. */
 class BrokerHttpTest {
     private static final String ANY_PORT = "127.0.0.1:0";
-    private static final String HOSTILE = "<b>\"\nERROR";
+    private static final String HOSTILE = "<b>\"\nERROR\177";
 
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark");
     private final List<String> lines = new CopyOnWriteArrayList<>();
@@ -133,13 +133,14 @@ class BrokerHttpTest {
             client.admin()
                     .alterConsumerGroupOffsets(HOSTILE, Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(0)));
             client.producer().send("t", null, new byte[1]).join();
-            String name = "\"\\u003Cb\\u003E\\\"\\nERROR\"";
-            awaitBody(http, "/api/cluster", "\"id\":" + name, "\"rack\":" + name, "\"topics\":[\"t\"],\"lag\":1");
+            String name = "\"\\u003Cb\\u003E\\\"\\nERROR\\u007F\"";
+            awaitBody(http, "/api/cluster", "\"id\":" + name, "\"rack\":" + name, "\"topics\":[\"t\"],\"lag\":1,\"topicLags\":{\"t\":1}");
+            checkTopicFigures(http, http(cluster.broker(3)));
             int coordinator = client.admin().describeConsumerGroup(HOSTILE).coordinator();
             awaitBody(
                     http(cluster.broker(coordinator)),
                     "/metrics",
-                    "{group=\"<b>\\\"\\nERROR\",partition=\"0\",topic=\"t\"} 1\n");
+                    "{group=\"<b>\\\"\\nERROR\177\",partition=\"0\",topic=\"t\"} 1\n");
 
             cluster.close(3);
             client.producer().send("t", null, new byte[1]).join();
@@ -151,7 +152,34 @@ class BrokerHttpTest {
                     "\"isr\":[2],\"highWatermark\":2,\"replicaLag\":1,\"groupLag\":2",
                     "\"topic\":\"t\",\"partitions\":[0],\"from\":3");
             assertEquals(200, http.get("/health").status());
+            client.admin().deleteRecords("t", 0, 1);
+            awaitBody(http, "/api/cluster", "\"logStartOffset\":1,");
+            checkGroupWithoutCommits(client, http);
         }
+    }
+
+    private static void checkGroupWithoutCommits(Client client, RawHttp http) {
+        try (Consumer consumer = client.consumer(ConsumerConfig.builder().groupId("new").build())) {
+            consumer.subscribe("t");
+            Cluster.await("the subscription in the status", () -> {
+                consumer.poll(Duration.ofMillis(50));
+                return http.get("/api/cluster").body().contains("\"topics\":[],\"lag\":null,\"topicLags\":{\"t\":null}");
+            });
+        }
+    }
+
+    /** Topic "t" has one record, and no replica on the first broker. */
+    private static void checkTopicFigures(RawHttp other, RawHttp leader) {
+        awaitBody(other, "/api/cluster", "\"groupLag\":1,\"logStartOffset\":0,\"localSizeBytes\":null");
+        String body = other.get("/api/cluster").body();
+        assertTrue(body.contains("\"topics\":[{\"name\":\"t\""), "internal topics come last: " + body);
+        assertTrue(body.contains("\"internal\":false,\"partitions\":1,\"replicationFactor\":2,\"minIsr\":1"), body);
+        assertTrue(body.contains("\"settings\":{\"cleanup.policy\":\"compact\""), "the internal topic's settings: " + body);
+        awaitBody(
+                leader,
+                "/api/cluster",
+                "\"localRecordsIn\":1,\"localBytesIn\":69,\"localRecordsOut\":0",
+                "\"groupLag\":1,\"logStartOffset\":0,\"localSizeBytes\":69");
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.tidemark.image.ClusterImage;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.metrics.internal.Traffic;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.GroupsTopic;
@@ -14,21 +15,29 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.agrona.concurrent.NanoClock;
 
 /** Builds snapshots from what a broker's threads have published. Thread-safe. */
 public final class BrokerMetrics {
+    private final BrokerConfig config;
     private final int brokerId;
     private final BrokerAgents agents;
     private final DiskSpace disk;
 
     /** Must be called before the maintenance thread starts. */
     public BrokerMetrics(BrokerConfig config, BrokerAgents agents, NanoClock clock) {
+        this.config = config;
         this.brokerId = config.brokerId();
         this.agents = agents;
         this.disk = new DiskSpace(config.dataDirectory(), clock.nanoTime());
         agents.maintenance().eachCycle(disk::onTime);
+    }
+
+    /** Returns the configuration in effect, whose default retention can depend on the data directory. */
+    public BrokerConfig config() {
+        return config;
     }
 
     public ClusterImage image() {
@@ -40,6 +49,13 @@ public final class BrokerMetrics {
         Map<PartitionId, Long> sizes = new HashMap<>();
         agents.lanes().forEach(lane -> lane.addReplicaSizes(sizes));
         return sizes;
+    }
+
+    /** Returns the traffic of each topic through this broker, by topic id. */
+    public Map<UUID, Traffic.Counts> topicTraffic() {
+        Map<UUID, Traffic.Counts> traffic = new HashMap<>();
+        agents.lanes().forEach(lane -> lane.addTopicTraffic(traffic));
+        return traffic;
     }
 
     public List<Metric> snapshot(BrokerState state, ClusterSampler sampler) {

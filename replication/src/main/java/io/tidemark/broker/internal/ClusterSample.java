@@ -8,6 +8,7 @@ import java.util.Map;
  * Offsets and consumer groups, as their leaders and coordinators reported them.
  *
  * @param timeMs the wall-clock time at which the reading began; 0 if there is no sample yet
+ * @param logStarts the log start offsets that are above 0
  * @param highWatermarks lacks the partitions whose leader did not reply
  * @param replicaLags the lag of each partition's slowest follower, where the leader reported it
  * @param groups ordered by id
@@ -16,31 +17,40 @@ import java.util.Map;
  */
 public record ClusterSample(
         long timeMs,
+        Map<PartitionId, Long> logStarts,
         Map<PartitionId, Long> highWatermarks,
         Map<PartitionId, Long> replicaLags,
         List<Group> groups,
         boolean hasAllGroups,
         int unsampledGroups) {
-    public static final ClusterSample NONE = new ClusterSample(0, Map.of(), Map.of(), List.of(), false, 0);
+    public static final ClusterSample NONE = new ClusterSample(0, Map.of(), Map.of(), Map.of(), List.of(), false, 0);
     public static final long UNKNOWN = -1;
 
     private static final long GROUP_BYTES = 200;
     private static final long PARTITION_BYTES = 200;
+    private static final long LOG_START_BYTES = 64;
 
     /** Estimates the sample's memory. */
     public long heapBytes() {
         return highWatermarks.size() * PARTITION_BYTES
+                + logStarts.size() * LOG_START_BYTES
                 + groups.stream()
-                        .mapToLong(group -> groupBytes(group.id, group.offsets.size()))
+                        .mapToLong(group -> groupBytes(group.id, group.offsets.size() + group.subscribed.size()))
                         .sum();
     }
 
+    /** Returns {@link #UNKNOWN} if the partition's leader did not reply. */
+    public long logStart(PartitionId id) {
+        return highWatermarks.containsKey(id) ? logStarts.getOrDefault(id, 0L) : UNKNOWN;
+    }
+
+    /** A subscribed topic counts like an offset. */
     static long groupBytes(String id, int offsets) {
         return GROUP_BYTES + id.length() + offsets * SampledOffsets.OFFSET_BYTES;
     }
 
-    /** A group, without its offsets in deleted topics. */
-    public record Group(String id, String state, int coordinator, int members, List<Offset> offsets) {}
+    /** A group, with the topics that its members subscribe to. Deleted topics and their offsets are left out. */
+    public record Group(String id, String state, int coordinator, int members, List<Offset> offsets, List<String> subscribed) {}
 
     /** A committed offset. The lag is {@link #UNKNOWN} without a high watermark. */
     public record Offset(String topic, PartitionId partition, long committed, long lag) {}

@@ -1,6 +1,7 @@
 package io.tidemark.broker.internal;
 
 import io.tidemark.client.internal.ClusterReader;
+import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
@@ -72,6 +73,7 @@ final class SampleReader {
         groups.sort(Comparator.comparing(ClusterSample.Group::id));
         return new ClusterSample(
                 timeMs,
+                progress.logStarts(),
                 highWatermarks,
                 progress.replicaLags(),
                 List.copyOf(groups),
@@ -104,14 +106,28 @@ final class SampleReader {
             }
         }
         GroupReply.Summary group = description.group();
+        List<String> subscribed = subscribedTopics(description);
         groups.add(new ClusterSample.Group(
                 group.group(),
                 group.state(),
                 description.coordinator().brokerId(),
                 description.members().size(),
-                new SampledOffsets(Arrays.copyOf(partitions, count), Arrays.copyOf(committed, count))));
-        bytesLeft -= ClusterSample.groupBytes(group.group(), count);
+                new SampledOffsets(Arrays.copyOf(partitions, count), Arrays.copyOf(committed, count)), subscribed));
+        bytesLeft -= ClusterSample.groupBytes(group.group(), count + subscribed.size());
         return bytesLeft > 0;
+    }
+
+    /** Returns the image's own strings, which the sample need not account for. */
+    private List<String> subscribedTopics(GroupReply description) {
+        if (!description.group().protocolType().equals(ConsumerProtocol.TYPE)) {
+            return List.of();
+        }
+        return description.members().stream()
+                .flatMap(member -> ConsumerProtocol.decodeSubscription(member.subscription()).stream())
+                .distinct()
+                .flatMap(name -> image.topic(name).stream())
+                .map(TopicState::name)
+                .toList();
     }
 
     /** Returns null if the partition does not exist. */

@@ -42,8 +42,11 @@ public final class ClusterReader {
 
     private record Listed(String group, boolean isEmpty, CoordinatorRoute route) {}
 
-    /** Values under the keys of their partitions. Brokers of the first release report no replica lag. */
-    public record Progress<K>(Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {}
+    /**
+     * Values under the keys of their partitions. Log start offsets of 0 are left out. Brokers of the first release
+     * report no replica lag.
+     */
+    public record Progress<K>(Map<K, Long> logStarts, Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {}
 
     private ClusterReader(ClientAgent.Context context) {
         this.context = context;
@@ -114,15 +117,19 @@ public final class ClusterReader {
         final Map<K, OffsetsCall> calls = new HashMap<>();
         partitions.forEach((key, name) ->
                 calls.put(key, new OffsetsCall(name, Schema.FIND_REPLICA_LAG, context.metadata(), deadlineNs())));
+        final Map<K, Long> starts = new HashMap<>();
         final Map<K, Long> ends = new HashMap<>();
         final Map<K, Long> lags = new HashMap<>();
         askAll(calls).forEach((key, offsets) -> {
+            if (offsets.start() > 0) {
+                starts.put(key, offsets.start());
+            }
             ends.put(key, offsets.end());
             if (offsets.found() != null) {
                 lags.put(key, offsets.found().offset());
             }
         });
-        return new Progress<>(Collections.unmodifiableMap(ends), Collections.unmodifiableMap(lags));
+        return new Progress<>(Collections.unmodifiableMap(starts), Collections.unmodifiableMap(ends), Collections.unmodifiableMap(lags));
     }
 
     /** Returns the results of the calls that succeed. */

@@ -12,6 +12,19 @@ public final class Traffic {
     private final Counter replicationIn;
     private final Counter replicationOut;
 
+    /** The counts of producers' and consumers' traffic at one time. */
+    public record Counts(long recordsIn, long bytesIn, long recordsOut, long bytesOut) {
+        public static final Counts NONE = new Counts(0, 0, 0, 0);
+
+        public Counts plus(Counts other) {
+            return new Counts(
+                    recordsIn + other.recordsIn,
+                    bytesIn + other.bytesIn,
+                    recordsOut + other.recordsOut,
+                    bytesOut + other.bytesOut);
+        }
+    }
+
     /** Creates a lane's total. */
     public Traffic() {
         total = null;
@@ -48,6 +61,10 @@ public final class Traffic {
 
     public void onSentToFollower(long bytes) {
         replicationOut.add(bytes);
+    }
+
+    public Counts counts() {
+        return new Counts(recordsIn.get(), bytesIn.get(), recordsOut.get(), bytesOut.get());
     }
 
     public void addAsTotal(SnapshotBuilder snapshot) {

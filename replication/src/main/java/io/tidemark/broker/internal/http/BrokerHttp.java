@@ -7,6 +7,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.BrokerAgents;
+import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.GroupSeries;
 import io.tidemark.coordination.spi.Uninterruptibly;
@@ -107,10 +108,13 @@ public final class BrokerHttp {
     /** Enables the endpoints that need a started broker. */
     public void attach(
             Broker broker,
-            Supplier<ClusterImage> image,
+            BrokerMetrics local,
             ClusterSampler sampler,
             NanoClock clock,
             EpochClock wallClock) {
+        Supplier<ClusterImage> image = local::image;
+        TopicSettings settings = new TopicSettings(local.config());
+        long startTimeMs = wallClock.time();
         LeadershipHistory history = new LeadershipHistory();
         var unused = worker.scheduleWithFixedDelay(
                 () -> history.update(image.get(), wallClock.time()), 0, HISTORY_INTERVAL_MS, TimeUnit.MILLISECONDS);
@@ -125,7 +129,8 @@ public final class BrokerHttp {
                     ClusterImage current = image.get();
                     long nowMs = wallClock.time();
                     history.update(current, nowMs);
-                    var self = new ClusterStatus.Self(config.brokerId(), state.get(), broker.counters());
+                    var topics = new TopicStatus(settings, local.replicaSizes(), local.topicTraffic());
+                    var self = new ClusterStatus.Self(config.brokerId(), startTimeMs, state.get(), broker.counters(), topics);
                     return new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs).reply();
                 });
         renderers = Map.of(METRICS, metrics, CLUSTER, cluster);

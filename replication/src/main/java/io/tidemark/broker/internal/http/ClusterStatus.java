@@ -12,10 +12,12 @@ import io.tidemark.partition.Replica;
 import io.tidemark.transport.http.HttpReply;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -25,7 +27,7 @@ final class ClusterStatus {
     private static final long PARTITION_BYTES = 150;
 
     /** The broker that serves the request. */
-    record Self(int brokerId, BrokerState state, Map<String, Long> counters) {}
+    record Self(int brokerId, long startTimeMs, BrokerState state, Map<String, Long> counters, TopicStatus topics) {}
 
     private enum Status {
         OFFLINE("Offline partitions, which have no leader"),
@@ -65,6 +67,7 @@ final class ClusterStatus {
     private final ClusterSample sample;
     private final List<LeadershipHistory.Change> changes;
     private final long nowMs;
+    private final List<TopicState> topics;
     private final List<Partition> partitions = new ArrayList<>();
     private final SortedSet<Integer> brokers = new TreeSet<>();
     private final Map<PartitionId, Long> groupLags = new HashMap<>();
@@ -76,7 +79,10 @@ final class ClusterStatus {
         this.sample = sample;
         this.changes = changes;
         this.nowMs = nowMs;
-        for (TopicState topic : image.topics()) {
+        topics = image.topics().stream()
+                .sorted(Comparator.comparing(TopicState::isInternal).thenComparing(TopicState::name))
+                .toList();
+        for (TopicState topic : topics) {
             for (int number = 0; number < topic.partitions(); number++) {
                 PartitionId id = new PartitionId(topic.topicId(), number);
                 image.partition(id)
@@ -148,13 +154,14 @@ final class ClusterStatus {
     }
 
     HttpReply reply() {
-        return Json.reply(200, this::parts, sample.heapBytes() + partitions.size() * PARTITION_BYTES);
+        return Json.reply(200, this::parts, sample.heapBytes() + self.topics.heapBytes() + partitions.size() * PARTITION_BYTES);
     }
 
     private Stream<Json.Fields> parts() {
         return Stream.of(
                         Stream.<Json.Fields>of(this::writeSummary),
                         Json.objects("brokers", brokers, this::writeBroker),
+                        Json.objects("topics", topics, (json, topic) -> self.topics.write(json, topic, image)),
                         Json.objects("partitions", partitions, this::writePartition),
                         Json.objects("groups", sample.groups(), ClusterStatus::writeGroup),
                         Json.objects("leadershipChanges", changes, ClusterStatus::writeChange))
@@ -171,6 +178,8 @@ final class ClusterStatus {
         Json.values(json, "incomplete", gaps());
         Json.numberOrNull(json, "controller", LeadershipHistory.liveController(image));
         json.writeNumberField("controllerEpoch", image.controllerEpoch());
+        json.writeNumberField("startTimeMs", self.startTimeMs);
+        self.topics.writeDefaults(json);
     }
 
     private void writeBroker(JsonGenerator json, int id) throws IOException {
@@ -200,6 +209,8 @@ final class ClusterStatus {
         Json.numberOrNull(json, "highWatermark", sample.highWatermarks().getOrDefault(id, ClusterSample.UNKNOWN));
         Json.numberOrNull(json, "replicaLag", sample.replicaLags().getOrDefault(id, ClusterSample.UNKNOWN));
         Json.numberOrNull(json, "groupLag", groupLags.getOrDefault(id, ClusterSample.UNKNOWN));
+        Json.numberOrNull(json, "logStartOffset", sample.logStart(id));
+        Json.numberOrNull(json, "localSizeBytes", self.topics.sizeBytes(id));
     }
 
     private static void writeGroup(JsonGenerator json, ClusterSample.Group group) throws IOException {
@@ -207,17 +218,20 @@ final class ClusterStatus {
         json.writeStringField("state", group.state());
         Json.numberOrNull(json, "coordinator", group.coordinator());
         json.writeNumberField("members", group.members());
-        Json.values(
-                json,
-                "topics",
-                group.offsets().stream()
-                        .map(ClusterSample.Offset::topic)
-                        .distinct()
-                        .sorted()
-                        .toList());
-        var lags = group.offsets().stream().mapToLong(ClusterSample.Offset::lag).summaryStatistics();
-        Json.numberOrNull(
-                json, "lag", lags.getCount() == 0 || lags.getMin() < 0 ? ClusterSample.UNKNOWN : lags.getSum());
+        Map<String, Long> lags = new TreeMap<>();
+        group.offsets().forEach(offset -> lags.merge(offset.topic(), offset.lag(), ClusterStatus::addLags));
+        Json.values(json, "topics", lags.keySet());
+        Json.numberOrNull(json, "lag", lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN));
+        group.subscribed().forEach(topic -> lags.putIfAbsent(topic, ClusterSample.UNKNOWN));
+        json.writeObjectFieldStart("topicLags");
+        for (Map.Entry<String, Long> lag : lags.entrySet()) {
+            Json.numberOrNull(json, lag.getKey(), lag.getValue());
+        }
+        json.writeEndObject();
+    }
+
+    private static long addLags(long first, long second) {
+        return first < 0 || second < 0 ? ClusterSample.UNKNOWN : first + second;
     }
 
     private static void writeChange(JsonGenerator json, LeadershipHistory.Change change) throws IOException {

@@ -8,6 +8,7 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -66,6 +67,15 @@ final class Json {
         json.writeEndArray();
     }
 
+    /** Writes an object whose values are strings. */
+    static void strings(JsonGenerator json, String name, Map<String, String> values) throws IOException {
+        json.writeObjectFieldStart(name);
+        for (Map.Entry<String, String> value : values.entrySet()) {
+            json.writeStringField(value.getKey(), value.getValue());
+        }
+        json.writeEndObject();
+    }
+
     /** Returns the parts of an array of objects. */
     static <T> Stream<Fields> objects(String name, Collection<T> values, Element<T> element) {
         Stream<Fields> elements = values.stream().map(value -> json -> {
@@ -105,7 +115,7 @@ final class Json {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            return text.toString().replace("<", "\\u003C").replace(">", "\\u003E");
+            return text.toString().replace("<", "\\u003C").replace(">", "\\u003E").replace("\177", "\\u007F");
         }
     }
 }

@@ -2,6 +2,8 @@
 
 const REFRESH_MS = 2000;
 const TIMEOUT_MS = 8000;
+const RATE_WINDOW_MS = 10000;
+const RATE_WINDOW_MAX_MS = 60000;
 const UNKNOWN = '–';
 
 // Most urgent first.
@@ -10,15 +12,36 @@ const TONES = {
   REASSIGNING: '', ONLINE: 'good', RUNNING: 'good',
 };
 const STATUSES = Object.keys(TONES);
+const LOCAL_COUNTERS = ['localRecordsIn', 'localBytesIn', 'localRecordsOut', 'localBytesOut'];
+const RETENTION_KEYS = ['retention.ms', 'retention.bytes'];
+const COMPACTION_KEYS =
+    ['delete.retention.ms', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'max.compaction.lag.ms'];
 
 let cluster = null;
 let failure = '';
+/** The name of the topic whose view is open, or null for the overview. */
+let openTopic = null;
 
 const byId = id => document.getElementById(id);
 const count = value => value === null ? UNKNOWN : value.toLocaleString();
 const time = ms => new Date(ms).toLocaleString([], {dateStyle: 'short', timeStyle: 'medium', hourCycle: 'h23'});
+const rate = value => value === null ? UNKNOWN : value.toLocaleString([], {maximumFractionDigits: value < 10 ? 1 : 0});
 const partitionName = row => `${row.topic}-${row.partition}`;
+const topicsOf = group => Object.keys(group.topicLags);
+const topicHeading = document.querySelector('#topic-title h2');
 const collator = new Intl.Collator([], {numeric: true});
+
+function inUnits(value, units) {
+  if (value === null) return UNKNOWN;
+  const [unit, size] = Object.entries(units).find(([, size]) => value >= size) ?? Object.entries(units).at(-1);
+  return `${(value / size).toLocaleString([], {maximumFractionDigits: 1})} ${unit}`;
+}
+
+const bytes = value => inUnits(value, {TiB: 2 ** 40, GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10, B: 1});
+const duration = ms => inUnits(ms, {d: 86400000, h: 3600000, min: 60000, s: 1000, ms: 1});
+
+/** Adds the values that are known. Returns null if there is none. */
+const sum = (rows, value) => rows.reduce((total, row) => value(row) === null ? total : total + value(row), null);
 
 /** The only way that data enters the page. Invisible characters are shown as escapes. */
 function element(tag, text = '', className = '') {
@@ -35,17 +58,107 @@ function wrap(tag, children, className = '') {
   return node;
 }
 
-/** Keeps unchanged nodes, so that a refresh does not clear the user's selection. */
+/** Keeps unchanged nodes and cells, so that a refresh does not clear the user's selection or swallow a click. */
 function setChildren(parent, children) {
   children.forEach((child, index) => {
     const old = parent.children[index];
     if (!old) parent.append(child);
+    else if (child.tagName === 'TR') setChildren(old, [...child.children]);
     else if (!old.isEqualNode(child)) old.replaceWith(child);
   });
   while (parent.children.length > children.length) parent.lastElementChild.remove();
 }
 
+function setText(node, text) {
+  const escaped = element('span', text).textContent;
+  if (node.textContent !== escaped) node.textContent = escaped;
+}
+
 const badge = (text, tone = '') => element('span', text, `badge ${tone}`);
+
+function topicLink(topic, text = topic) {
+  return Object.assign(element('a', text), {href: `#${new URLSearchParams({topic})}`});
+}
+
+/** Shows a card for each title, value and optional note. */
+function showCards(id, cards) {
+  setChildren(byId(id), cards.map(([title, value, note]) =>
+    wrap('div', [element('dt', title), element('dd', value), ...(note ? [element('dd', note, 'muted')] : [])])));
+}
+
+// Figures per topic. Rates are the differences between two replies.
+
+/** The counters of recent replies, oldest first. */
+let readings = [];
+
+/** Returns null without an earlier value, and for one that was reset. */
+function perSecond(now, before, ms) {
+  return now !== null && (before ?? null) !== null && now >= before && ms > 0 ? 1000 * (now - before) / ms : null;
+}
+
+/** Remembers the reply's counters, and returns a function from a topic to the reading to compare it with. */
+function addReading(reply) {
+  const reading = {
+    // Counters are not comparable after a restart, or between the brokers behind a proxy.
+    source: `${reply.clusterId} ${reply.brokerId} ${reply.startTimeMs}`,
+    timeMs: reply.timeMs,
+    sampleTimeMs: reply.sampleTimeMs,
+    topics: new Map(reply.topics.map(topic => [topic.id, {
+      ends: new Map(topic.rows.map(row => [row.partition, row.highWatermark])),
+      counters: Object.fromEntries(LOCAL_COUNTERS.map(name => [name, topic[name]])),
+    }])),
+  };
+  const age = old => reply.timeMs - old.timeMs;
+  readings = readings.filter(old => old.source === reading.source && age(old) > 0 && age(old) <= RATE_WINDOW_MAX_MS);
+  // A large cluster is sampled less often than once per window.
+  const isEnough = old => age(old) >= RATE_WINDOW_MS && old.sampleTimeMs !== reply.sampleTimeMs;
+  while (readings.length > 1 && isEnough(readings[1])) readings.shift();
+  readings.push(reading);
+  return topic => readings.find(old => old.topics.has(topic.id));
+}
+
+/** Gives each topic its partitions, totals and rates. */
+function addFigures(reply) {
+  reply.topicsByName = new Map(reply.topics.map(topic => [topic.name, Object.assign(topic, {rows: []})]));
+  reply.partitions.forEach(row => reply.topicsByName.get(row.topic).rows.push(row));
+  const isInternal = change => Number(reply.topicsByName.get(change.topic)?.internal ?? false);
+  reply.leadershipChanges.sort((a, b) => b.timeMs - a.timeMs || isInternal(a) - isInternal(b));
+  const firstReadingOf = addReading(reply);
+  for (const topic of reply.topics) {
+    const before = firstReadingOf(topic);
+    const {ends, counters} = before.topics.get(topic.id);
+    for (const row of topic.rows) {
+      row.internal = topic.internal;
+      row.rate = perSecond(row.highWatermark, ends.get(row.partition), reply.sampleTimeMs - before.sampleTimeMs);
+    }
+    const policy = topic.settings['cleanup.policy'] ?? reply.topicDefaults['cleanup.policy'];
+    Object.assign(topic, {
+      status: STATUSES.find(status => topic.rows.some(row => row.status === status)) ?? 'OFFLINE',
+      isCompacted: policy.includes('compact'),
+      hasRetention: policy.includes('delete'),
+      records: sum(topic.rows, row => row.highWatermark === null ? null : row.highWatermark - row.logStartOffset),
+      rate: sum(topic.rows, row => row.rate),
+      sizeBytes: sum(topic.rows, row => row.localSizeBytes),
+      localRates: Object.fromEntries(LOCAL_COUNTERS.map(name =>
+        [name, perSecond(topic[name], counters[name], reply.timeMs - before.timeMs)])),
+    });
+  }
+  return reply;
+}
+
+const countWith = (topic, field) => topic.rows.filter(row => row[field] !== null).length;
+
+/** Compaction leaves gaps between offsets, and a partition that did not report is missing from the sum. */
+function recordsText(topic) {
+  if (topic.records === null) return UNKNOWN;
+  const isPartial = countWith(topic, 'highWatermark') < topic.partitions;
+  const sign = topic.isCompacted && topic.records > 0 ? (isPartial ? '≈ ' : '≤ ') : (isPartial ? '≥ ' : '');
+  return sign + count(topic.records);
+}
+
+function rateText(topic) {
+  return (topic.rate !== null && countWith(topic, 'rate') < topic.partitions ? '≥ ' : '') + rate(topic.rate);
+}
 
 // A column has a title, a value to sort by, and a function from a row and the column's maximum to a cell.
 
@@ -57,8 +170,21 @@ function textColumn(title, value) {
   }};
 }
 
-function numberColumn(title, value) {
-  return {title, value, numeric: true, cell: row => element('td', count(value(row)), 'number')};
+function linkColumn(title, value, topic) {
+  return {title, value, cell(row) {
+    const cell = wrap('td', [topicLink(topic(row), value(row))], 'name');
+    cell.title = cell.textContent;
+    return cell;
+  }};
+}
+
+function numberColumn(title, value, text = row => count(value(row))) {
+  return {title, value, numeric: true, cell: row => element('td', text(row), 'number')};
+}
+
+/** Its title names the serving broker, whose size it shows. */
+function sizeColumn(value) {
+  return numberColumn(() => `Size on broker ${cluster.brokerId}`, value, row => bytes(value(row)));
 }
 
 function lagColumn(title, value) {
@@ -70,12 +196,13 @@ function lagColumn(title, value) {
   }};
 }
 
+const statusBadge = ({status}) =>
+  badge(status.toLowerCase().replace('_min_isr', ' min ISR').replace('_', '-'), TONES[status]);
+
 const statusColumn = {
   title: 'Status',
   value: row => STATUSES.indexOf(row.status),
-  cell: row => wrap('td', [
-    badge(row.status.toLowerCase().replace('_min_isr', ' min ISR').replace('_', '-'), TONES[row.status]),
-  ]),
+  cell: row => wrap('td', [statusBadge(row), ...(row.internal ? [badge('internal')] : [])]),
 };
 
 const replicasColumn = {
@@ -95,7 +222,7 @@ class Table {
     Object.assign(this, {section: byId(id), columns, sortedBy, direction: sortedBy?.numeric ? -1 : 1, page: 0});
     this.section.append(byId('table').content.cloneNode(true));
     this.headers = columns.map(column => {
-      const button = element('button', column.title);
+      const button = element('button');
       button.onclick = () => this.sort(column);
       return wrap('th', [button], column.numeric ? 'number' : '');
     });
@@ -120,7 +247,14 @@ class Table {
     this.turnTo(0);
   }
 
+  /** Internal topics come last. Only their partitions with problems come before healthy ones of other topics. */
   compare(first, second) {
+    const byKind = Boolean(first.internal) - Boolean(second.internal);
+    const isUrgencyFirst = this.sortedBy === statusColumn && 'partition' in first;
+    return isUrgencyFirst ? this.compareValues(first, second) || byKind : byKind || this.compareValues(first, second);
+  }
+
+  compareValues(first, second) {
     const [a, b] = [first, second].map(row => this.sortedBy.value(row) ?? -1);
     return this.direction * (typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(a, b));
   }
@@ -133,12 +267,19 @@ class Table {
     const visible = sorted.slice(start, start + pageSize);
     const maxima = this.columns.map(column =>
       column.numeric ? rows.reduce((max, row) => Math.max(max, column.value(row)), 0) : 0);
+    const focused = this.section.contains(document.activeElement) ? document.activeElement : null;
     setChildren(this.part('tbody'),
         visible.map(row => wrap('tr', this.columns.map((column, index) => column.cell(row, maxima[index])))));
+    // The focus follows a link whose row has moved.
+    if (focused && !focused.isConnected) {
+      [...this.section.querySelectorAll('a')].find(link => link.isEqualNode(focused))?.focus({preventScroll: true});
+    }
 
     const order = this.direction > 0 ? 'ascending' : 'descending';
-    this.headers.forEach((header, index) =>
-      header.setAttribute('aria-sort', this.columns[index] === this.sortedBy ? order : 'none'));
+    this.columns.forEach((column, index) => {
+      this.headers[index].setAttribute('aria-sort', column === this.sortedBy ? order : 'none');
+      setText(this.headers[index].firstChild, typeof column.title === 'function' ? column.title() : column.title);
+    });
     this.part('.range').textContent = rows.length ? `${start + 1}–${start + visible.length} of ${rows.length}` : 'None';
     Object.assign(this.part('.previous'), {disabled: this.page === 0, hidden: lastPage === 0});
     Object.assign(this.part('.next'), {disabled: this.page === lastPage, hidden: lastPage === 0});
@@ -164,8 +305,17 @@ const tables = {
     textColumn('Leadership of', changeSubject),
     textColumn('Broker', row => `${row.from ?? 'none'} → ${row.to ?? 'none'}`),
   ]),
+  topics: new Table('topics', [
+    linkColumn('Topic', row => row.name, row => row.name),
+    statusColumn,
+    numberColumn('Partitions', row => row.partitions),
+    numberColumn('Replicas', row => row.replicationFactor),
+    numberColumn('Records', row => row.records, recordsText),
+    numberColumn('Records/s', row => row.rate, rateText),
+    sizeColumn(row => row.sizeBytes),
+  ], statusColumn),
   partitions: new Table('partitions', [
-    textColumn('Partition', partitionName),
+    linkColumn('Partition', partitionName, row => row.topic),
     statusColumn,
     textColumn('Leader', row => row.leader),
     replicasColumn,
@@ -176,11 +326,59 @@ const tables = {
   groups: new Table('groups', [
     textColumn('Group', row => row.id),
     textColumn('State', row => row.state),
-    textColumn('Topics', row => row.topics.join(', ') || null),
+    textColumn('Topics', row => topicsOf(row).join(', ') || null),
     textColumn('Coordinator', row => row.coordinator),
     numberColumn('Members', row => row.members),
     groupLagColumn,
   ], groupLagColumn),
+};
+
+/** Adds the meaning of a limit, a duration or a size to the value. */
+function settingText({name, value}) {
+  const isLimit = /\.(ms|bytes)$/.test(name);
+  if (isLimit && (value === '-1' || Number(value) >= 2 ** 63)) return `${value} (no limit)`;
+  if (!isLimit || Number(value) < 1000) return value;
+  return `${value} (${(name.endsWith('.ms') ? duration : bytes)(Number(value))})`;
+}
+
+/** Lists the topic's own settings, and then the defaults that apply to it. */
+function settingsOf(topic) {
+  const isUsed = name => !topic.unusedSettings.includes(name)
+      && (topic.hasRetention || !RETENTION_KEYS.includes(name))
+      && (topic.isCompacted || !COMPACTION_KEYS.includes(name));
+  return [
+    ...Object.entries(topic.settings).map(([name, value]) =>
+      ({name, value, source: isUsed(name) ? 'topic' : 'topic, no effect'})),
+    ...Object.entries(cluster.topicDefaults).filter(([name]) => !(name in topic.settings) && isUsed(name))
+        .map(([name, value]) => ({name, value, source: `broker ${cluster.brokerId}`})),
+  ];
+}
+
+const topicLagColumn = lagColumn('Lag in this topic', row => row.topicLags[openTopic]);
+const topicTables = {
+  partitions: new Table('topic-partitions', [
+    textColumn('Partition', row => row.partition),
+    statusColumn,
+    textColumn('Leader', row => row.leader),
+    replicasColumn,
+    numberColumn('Log start', row => row.logStartOffset),
+    numberColumn('High watermark', row => row.highWatermark),
+    numberColumn('Records/s', row => row.rate, row => rate(row.rate)),
+    sizeColumn(row => row.localSizeBytes),
+    numberColumn('Replica lag', row => row.replicaLag),
+    numberColumn('Group lag', row => row.groupLag),
+  ], statusColumn),
+  settings: new Table('settings', [
+    textColumn('Name', row => row.name),
+    textColumn('Value', settingText),
+    textColumn('From', row => row.source),
+  ]),
+  groups: new Table('topic-groups', [
+    textColumn('Group', row => row.id),
+    textColumn('State', row => row.state),
+    numberColumn('Members', row => row.members),
+    topicLagColumn,
+  ], topicLagColumn),
 };
 
 function verdict() {
@@ -195,7 +393,7 @@ function verdict() {
 function renderNotices() {
   const [text, tone] = verdict();
   Object.assign(byId('verdict'), {textContent: text, className: `badge ${tone}`});
-  document.title = `Tidemark: ${text}`;
+  document.title = element('span', `${openTopic === null ? '' : `${openTopic} · `}Tidemark: ${text}`).textContent;
   document.body.classList.toggle('stale', text === 'stale');
   const age = cluster ? ` This data is stale: it is from ${time(cluster.timeMs)}.` : '';
   setChildren(byId('notices'), [
@@ -205,41 +403,85 @@ function renderNotices() {
   ]);
 }
 
-function renderSummary() {
-  const {brokers, partitions, groups} = cluster;
-  byId('source').textContent =
-      `Cluster ${cluster.clusterId.slice(0, 8)}, seen by broker ${cluster.brokerId} at ${time(cluster.timeMs)}`;
-  setChildren(byId('summary'), Object.entries({
-    'Brokers up': `${brokers.filter(broker => broker.status !== 'DOWN').length} of ${brokers.length}`,
-    'Controller': cluster.controller === null ? 'None' : `Broker ${cluster.controller}`,
-    'Topics': count(new Set(partitions.map(row => row.topic)).size),
-    'Partitions': count(partitions.length),
-    'Consumer groups': count(groups.length),
-  }).map(([name, value]) => wrap('div', [element('dt', name), element('dd', value)])));
+function renderOverview(matches, isShown, pageSize) {
+  const {brokers, topics, partitions, groups} = cluster;
+  const internal = topics.filter(topic => topic.internal).length;
+  showCards('summary', [
+    ['Brokers up', `${brokers.filter(broker => broker.status !== 'DOWN').length} of ${brokers.length}`],
+    ['Controller', cluster.controller === null ? 'None' : `Broker ${cluster.controller}`],
+    ['Topics', count(topics.length), internal && `${internal} of them internal`],
+    ['Partitions', count(partitions.length)],
+    ['Consumer groups', count(groups.length)],
+  ]);
+  tables.brokers.show(brokers, 10);
+  tables.changes.show(cluster.leadershipChanges.filter(row =>
+    matches(changeSubject(row)) || row.partitions.some(partition => matches(`${row.topic}-${partition}`))), 5);
+  tables.topics.show(topics.filter(row =>
+    isShown(row) && (matches(row.name) || row.rows.some(partition => matches(partitionName(partition))))), pageSize);
+  tables.partitions.show(partitions.filter(row => isShown(row) && matches(partitionName(row))), pageSize);
+  tables.groups.show(groups.filter(row => matches(row.id) || topicsOf(row).some(matches)), pageSize);
+}
+
+function renderTopic(topic, matches, isShown, pageSize) {
+  const ofPartitions = number => `${count(number)} of ${count(topic.partitions)} partition`
+      + (topic.partitions === 1 ? '' : 's');
+  const gap = field => countWith(topic, field) < topic.partitions && `in ${ofPartitions(countWith(topic, field))}`;
+  showCards('topic-cluster', [
+    ['Records', recordsText(topic), gap('highWatermark') || (topic.isCompacted && 'compaction leaves fewer')],
+    ['Records/s', rateText(topic), topic.rate === null ? 'not measured yet' : gap('rate')],
+    ['Partitions', count(topic.partitions)],
+    ['Replicas', topic.replicationFactor, `min ISR ${topic.minIsr}`],
+    ['Durability', topic.durability.toLowerCase()],
+  ]);
+  const {localRecordsIn, localBytesIn, localRecordsOut, localBytesOut} = topic.localRates;
+  const led = topic.rows.filter(row => row.leader === cluster.brokerId).length;
+  setText(byId('local-title'), `On broker ${cluster.brokerId} only, which leads ${ofPartitions(led)}`);
+  showCards('topic-local', [
+    ['Size', bytes(topic.sizeBytes), `replicas of ${ofPartitions(countWith(topic, 'localSizeBytes'))}`],
+    ['From producers', `${bytes(localBytesIn)}/s`, `${rate(localRecordsIn)} records/s`],
+    ['To consumers', `${bytes(localBytesOut)}/s`, `${rate(localRecordsOut)} records/s`],
+  ]);
+  topicTables.partitions.show(topic.rows.filter(row => isShown(row) && matches(String(row.partition))), pageSize);
+  topicTables.settings.show(settingsOf(topic).filter(row => matches(row.name)), 100);
+  topicTables.groups.show(cluster.groups.filter(row =>
+    Object.hasOwn(row.topicLags, topic.name) && matches(row.id)), pageSize);
 }
 
 function render() {
   renderNotices();
   if (!cluster) return;
+  byId('source').textContent =
+      `Cluster ${cluster.clusterId.slice(0, 8)}, seen by broker ${cluster.brokerId} at ${time(cluster.timeMs)}`;
+  const isOverview = openTopic === null;
+  const topic = cluster.topicsByName.get(openTopic);
+  const isMissing = !isOverview && !topic;
   document.querySelector('main').hidden = false;
-  renderSummary();
+  for (const part of document.querySelectorAll('main > *')) {
+    part.hidden = part.matches(isOverview ? '.topic' : '.overview') || (isMissing && part.matches('.known'));
+  }
+  byId('missing').hidden = !isMissing;
+  setText(byId('missing'),
+      isMissing ? `Broker ${cluster.brokerId} knows no topic of this name. It was deleted, or never created.` : '');
+  setText(topicHeading, openTopic ?? '');
+  setChildren(document.querySelector('#topic-title .badges'),
+      topic ? [statusBadge(topic), ...(topic.internal ? [badge('internal')] : [])] : []);
+  byId('filter').placeholder =
+      isOverview ? 'Filter by topic, topic-partition or group' : 'Filter by partition, setting or group';
+
   const filter = byId('filter').value.trim().toLowerCase();
   const matches = name => name.toLowerCase().includes(filter);
   const onlyProblems = byId('problems').checked;
+  const isShown = row => !onlyProblems || row.status !== 'ONLINE';
   const pageSize = Number(byId('rows').value);
-  tables.brokers.show(cluster.brokers, 10);
-  tables.changes.show(cluster.leadershipChanges.filter(row =>
-    matches(changeSubject(row)) || row.partitions.some(partition => matches(`${row.topic}-${partition}`))), 5);
-  tables.partitions.show(cluster.partitions.filter(row =>
-    matches(partitionName(row)) && !(onlyProblems && row.status === 'ONLINE')), pageSize);
-  tables.groups.show(cluster.groups.filter(row => matches(row.id) || row.topics.some(matches)), pageSize);
+  if (isOverview) renderOverview(matches, isShown, pageSize);
+  else if (topic) renderTopic(topic, matches, isShown, pageSize);
 }
 
 async function refresh() {
   try {
     const response = await fetch('api/cluster', {signal: AbortSignal.timeout(TIMEOUT_MS)});
     if (!response.ok) throw new Error(`HTTP ${response.status}: ${(await response.text()).trim().slice(0, 200)}`);
-    cluster = await response.json();
+    cluster = addFigures(await response.json());
     failure = '';
   } catch (error) {
     failure = error.message;
@@ -255,24 +497,42 @@ async function poll() {
   }
 }
 
-// The filter is kept in the URL, so that it survives a reload and can be shared.
+// The open topic and the filter are kept in the URL, so that they survive a reload and can be shared.
 
-function loadFilter() {
+/** The link that opened the topic's view, which gets the focus back. */
+let openedBy = null;
+
+function loadView() {
   const saved = new URLSearchParams(location.hash.slice(1));
+  const previous = openTopic;
+  openTopic = saved.get('topic') || null;
   byId('filter').value = saved.get('filter') ?? '';
   byId('problems').checked = saved.get('problems') === 'true';
+  if (openTopic === null) byId('back').href = location.hash || '#';
+  if (openTopic !== previous) Object.values(topicTables).forEach(table => table.page = 0);
+  if (previous === null) openedBy = document.activeElement;
   render();
+  if (openTopic === previous) return;
+  if (openTopic === null) {
+    [...document.querySelectorAll('.overview a')].find(link => link.isEqualNode(openedBy))?.focus();
+  } else {
+    topicHeading.focus();
+    scrollTo(0, 0);
+  }
 }
 
 function filterChanged() {
-  Object.values(tables).forEach(table => table.page = 0);
+  Object.values(openTopic === null ? tables : topicTables).forEach(table => table.page = 0);
   render();
-  const saved = new URLSearchParams({filter: byId('filter').value, problems: byId('problems').checked});
+  const saved = new URLSearchParams({
+    ...(openTopic === null ? {} : {topic: openTopic}), filter: byId('filter').value, problems: byId('problems').checked,
+  });
   history.replaceState(null, '', `#${saved}`);
+  if (openTopic === null) byId('back').href = location.hash;
 }
 
 ['filter', 'problems', 'rows'].forEach(id => byId(id).oninput = filterChanged);
 byId('auto').oninput = render;
-window.onhashchange = loadFilter;
-loadFilter();
+window.onhashchange = loadView;
+loadView();
 poll();

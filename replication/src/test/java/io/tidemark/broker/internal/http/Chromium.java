@@ -100,6 +100,18 @@ final class Chromium {
         call("Input.insertText", "\"text\":" + quote(text));
     }
 
+    void pressEnter() throws Exception {
+        for (String type : List.of("keyDown", "keyUp")) {
+            call("Input.dispatchKeyEvent", "\"type\":" + quote(type) + ",\"key\":\"Enter\",\"windowsVirtualKeyCode\":13");
+        }
+    }
+
+    void resize(int width, int height) throws Exception {
+        call(
+                "Emulation.setDeviceMetricsOverride",
+                "\"width\":" + width + ",\"height\":" + height + ",\"deviceScaleFactor\":1,\"mobile\":false");
+    }
+
     void preferColorScheme(String scheme) throws Exception {
         call(
                 "Emulation.setEmulatedMedia",
