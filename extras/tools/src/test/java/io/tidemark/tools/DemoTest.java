@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.FileLogInputStream;
 import org.apache.kafka.common.record.internal.FileRecords;
@@ -71,6 +72,7 @@ class DemoTest {
         assertEquals(swap, result.contains("\"longestGapDuringMoveMs\" : "), result);
         assertFalse(result.contains("\"ackedDuringMove\" : 0"), result);
         assertTrue(run.out().endsWith("result: OK" + System.lineSeparator()), run.describe());
+        checkStory(run, kill, swap);
         checkDirectories(keep);
     }
 
@@ -88,7 +90,7 @@ class DemoTest {
         CommandRun run =
                 CommandRun.of("demo", "--secure", "--coordination", "local", "--records", Integer.toString(RECORDS));
         assertEquals(0, run.exitCode(), run.describe());
-        assertTrue(run.out().contains("anonymous client       rejected: "), run.describe());
+        assertTrue(run.out().contains("rejected     the anonymous client: "), run.describe());
         assertTrue(run.out().contains("principal=CN=reader, right=WRITE, topic=demo"), run.describe());
     }
 
@@ -106,6 +108,25 @@ class DemoTest {
                 "ALL");
 
         assertEquals(0, run.exitCode(), run.describe());
+    }
+
+    private static void checkStory(CommandRun run, String kill, boolean swap) {
+        String labels = run.err()
+                .lines()
+                .map(line -> line.split(" ")[0])
+                .filter(List.of("sending", "moved", "killed", "failover", "restarted", "recovered")::contains)
+                .collect(Collectors.joining(" "));
+        String outage = "killed (failover restarted|restarted failover) recovered";
+        assertTrue(labels.matches("sending " + (swap ? "moved moved " : "") + outage), run.describe());
+        String expected = switch (kill) {
+            case "leader" ->
+                "killed +broker (\\d) \\(leader of partitions? 0.*"
+                        + "failover +within [^\\n]*broker (?!\\1)\\d took over.*restarted +broker \\1";
+            case "controller" -> "killed +broker (\\d) [^\\n]*controller\\).*broker (?!\\1)\\d is the controller";
+            case "all" -> "killed +brokers 1, 2 and 3 with.*restarted +brokers 1, 2 and 3.*took over";
+            default -> "killed +broker (\\d) \\((?!leader of partitions? 0).*restarted +broker \\1";
+        };
+        assertTrue(Pattern.compile(expected, Pattern.DOTALL).matcher(run.err()).find(), run.describe());
     }
 
     private static void checkDirectories(Path keep) throws IOException {

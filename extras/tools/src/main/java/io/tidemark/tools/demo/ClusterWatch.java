@@ -17,6 +17,7 @@ import io.tidemark.tools.system.Machine;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -104,6 +105,11 @@ final class ClusterWatch implements WatchListener, AutoCloseable {
     synchronized OptionalLong firstSeenAfterEpoch(int partition, int leaderEpoch) {
         IsrHistory history = histories.get(partition);
         return history == null ? OptionalLong.empty() : history.firstSeenAfterEpoch(leaderEpoch);
+    }
+
+    synchronized OptionalInt firstLeaderAfterEpoch(int partition, int leaderEpoch) {
+        IsrHistory history = histories.get(partition);
+        return history == null ? OptionalInt.empty() : history.firstLeaderAfterEpoch(leaderEpoch);
     }
 
     synchronized int registered() {

@@ -11,11 +11,7 @@ interface CoordinationService {
     static CoordinationService managed(boolean isEtcd, ProgressPrinter printer) {
         return launcher -> {
             Ensemble ensemble = new Ensemble(isEtcd ? Ensemble.Backend.ETCD : Ensemble.Backend.ZK, launcher, 1).start();
-            printer.step(
-                    ensemble.name(1),
-                    "127.0.0.1:%d, pid %d",
-                    ensemble.port(1),
-                    ensemble.member(1).process().pid());
+            printer.step("started", "%s on 127.0.0.1:%d", isEtcd ? "etcd" : "ZooKeeper", ensemble.port(1));
             return ensemble.uri();
         };
     }

@@ -49,7 +49,8 @@ final class Demo {
         return directory.runAndCleanUp(cluster, printer, () -> {
             printer.step("demo", "run %s, directory %s, input %s", runId, directory.path(), options.input());
             DemoResult result = run(cluster, input, directory);
-            DemoReport.printTable(result, terminal.out());
+            printer.eraseProgress();
+            DemoReport.print(result, terminal.out());
             options.json().ifPresent(file -> DemoReport.writeJson(result, file));
             return result.problems().isEmpty();
         });

@@ -1,13 +1,17 @@
 package io.tidemark.tools.demo;
 
+import static io.tidemark.tools.demo.ProgressPrinter.line;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.system.LocalFiles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -15,77 +19,47 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Shows the result of a run as a table and as JSON. Stateless. */
+/** Shows the result of a run in a few lines, and in full as JSON. Stateless. */
 final class DemoReport {
     private DemoReport() {}
 
-    static void printTable(DemoResult result, PrintStream out) {
-        Map<String, String> rows = new LinkedHashMap<>();
-        rows.put("sent", number(result.send().sent()));
-        rows.put("acknowledged", number(result.send().acknowledged()));
+    static void print(DemoResult result, PrintStream out) {
+        DemoResult.Sends send = result.send();
+        ReadLedger.Verdict reading = result.reading();
+        result.rejections().forEach((client, reason) -> out.println(line("rejected", "the %s: %s", client, reason)));
+        out.println(line(
+                "records",
+                "%,d sent, %,d acknowledged, %,d read back",
+                send.sent(),
+                send.acknowledged(),
+                reading.read()));
         result.embedded().ifPresent(hosts -> {
-            rows.put("local path", number(hosts.localRecords()) + " records");
+            out.println(line("local path", "%,d records reached their leader without a socket", hosts.localRecords()));
             if (result.recovery().isPresent()) {
-                rows.put("acked to killed hosts", number(hosts.acknowledgedToKilled()));
-                rows.put("in doubt", number(hosts.inDoubt()) + " (in flight in a killed host, never acknowledged)");
+                out.println(line(
+                        "in doubt",
+                        "%,d records were in flight in a killed process; %,d had been acknowledged there",
+                        hosts.inDoubt(),
+                        hosts.acknowledgedToKilled()));
             }
         });
-        rows.put("read", number(result.reading().read()));
-        rows.put("lost", number(result.reading().lost()));
-        rows.put("duplicated", number(result.reading().duplicated()));
-        rows.put("out of order", number(result.reading().outOfOrder()));
-        rows.put(
-                "replicas equal",
-                (result.replicas().difference().isEmpty() ? "yes" : "NO") + ", "
-                        + number(result.replicas().batches()) + " batches");
-        rows.put("longest gap in acks", millis(result.send().maxGapMillis()) + ", by partition " + gaps(result));
-        result.moves().ifPresent(moves -> {
-            rows.put(
-                    "during the moves",
-                    number(moves.acknowledged()) + " acknowledged, " + moves.leaderChanges() + " leader changes");
-            rows.put("longest gap in a move", millis(moves.longestGapMillis()));
-        });
-        result.recovery().ifPresent(outage -> {
-            rows.put("in flight at the kill", number(outage.inFlightAtKill()));
-            rows.put(
-                    "time to new leader",
-                    outage.newLeaderMillis().isPresent()
-                            ? millis(outage.newLeaderMillis().getAsLong())
-                            : "none was needed");
-            rows.put("time to full ISR", millis(outage.fullIsrMillis()) + " after the restart");
-        });
-        DemoResult.ClusterChanges cluster = result.cluster();
-        rows.put("leader epoch", cluster.leaderEpochBefore() + " before, " + cluster.leaderEpochAfter() + " after");
-        rows.put("ISR", cluster.isrShrinks() + " shrinks, " + cluster.isrGrows() + " grows");
-        rows.put("truncations", number(cluster.truncations()));
-        rows.put(
-                "throughput",
-                number(result.send().recordsPerSecond()) + " records/s, before the kill "
-                        + number(result.send().recordsPerSecondBeforeKill()));
-        rows.put(
-                "commit latency",
-                "p50 " + number(result.latency().p50Micros()) + " µs, p99 "
-                        + number(result.latency().p99Micros()) + " µs (one outstanding, acks ALL)");
-        result.rejections().forEach((client, reason) -> rows.put(client, "rejected: " + reason));
-        rows.forEach((name, value) -> out.printf(Locale.ROOT, "%-22s %s%n", name, value));
+        out.println(line(
+                "speed",
+                "%,d records/s, longest wait for an acknowledgement %,d ms, median commit latency %,.2f ms",
+                send.recordsPerSecond(),
+                Collections.max(send.gapMillis()),
+                result.latency().p50Micros() / 1000.0));
+        out.println(line(
+                "checked",
+                "%,d lost, %,d duplicated, %,d out of order; the replicas' files %s",
+                reading.lost(),
+                reading.duplicated(),
+                reading.outOfOrder(),
+                result.replicas().difference().isEmpty() ? "hold the same batches" : "DIFFER"));
         List<String> problems = result.problems();
         problems.forEach(problem -> out.println("FAILED: " + problem));
         out.println(problems.isEmpty() ? "result: OK" : "result: FAILED");
         out.flush();
-    }
-
-    private static String gaps(DemoResult result) {
-        return String.join(
-                " / ",
-                result.send().gapMillis().stream().map(DemoReport::millis).toList());
-    }
-
-    private static String number(long value) {
-        return String.format(Locale.ROOT, "%,d", value);
-    }
-
-    private static String millis(long value) {
-        return number(value) + " ms";
     }
 
     static void writeJson(DemoResult result, Path file) {
@@ -105,7 +79,7 @@ final class DemoReport {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return text + "\n";
+        return SafeText.escape(text + "\n");
     }
 
     private static void writeValue(JsonGenerator json, @Nullable Object value) throws IOException {

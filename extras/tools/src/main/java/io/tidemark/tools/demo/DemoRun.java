@@ -84,11 +84,13 @@ final class DemoRun {
                 this::diagnostics);
         leaderEpochBefore = leaderEpoch();
         printer.step(
-                "topic",
-                "%s: %d partitions, replication factor %d, minISR %d",
+                "sending",
+                "%,d records%s with acks ALL to topic %s: %d partitions, %s each, min ISR %d",
+                options.records(),
+                options.embedded() ? " from inside the brokers' processes" : "",
                 TOPIC,
                 PARTITIONS,
-                options.replicationFactor(),
+                Story.count(options.replicationFactor(), "replica", "replicas"),
                 options.minIsr());
     }
 
@@ -149,12 +151,6 @@ final class DemoRun {
     /** Compares the replicas and builds the result. The brokers must be stopped. */
     DemoResult finish(Map<String, String> rejections) {
         DemoResult.Replicas replicas = compareDirectories();
-        printer.step(
-                "compared",
-                "%,d batches on %d brokers: %s",
-                replicas.batches(),
-                options.replicationFactor(),
-                replicas.difference().orElse("equal"));
         return new DemoResult(
                 options.kill(),
                 sends(),

@@ -27,17 +27,15 @@ final class DemoSecurity {
     private final DevelopmentCa ca;
     private final Path rules;
     private final String brokerUsers;
-    private final ProgressPrinter printer;
 
     DemoSecurity(Path directory, int brokers, ProgressPrinter printer) {
-        this.printer = printer;
         ca = DevelopmentCa.create(directory);
         rules = directory.resolve("access.rules");
         LocalFiles.write(rules, RULES, "access rules", "check the free space");
         brokerUsers = IntStream.rangeClosed(1, brokers)
                 .mapToObj(id -> "CN=broker-" + id)
                 .collect(Collectors.joining(";"));
-        printer.step("security", "mutual TLS; certificates and access rules in %s", directory);
+        printer.step("secured", "with mutual TLS and access rules, whose files are in %s", directory);
     }
 
     /** Issues a certificate for a starting broker. The settings contain file names, not secrets. */
@@ -70,7 +68,6 @@ final class DemoSecurity {
                         SecurityConfig.builder().trustStore(ca.trustStore()),
                         AuthenticationException.class));
         reasons.put("read-only client", rejection(addresses, ca.config("reader"), AuthorizationException.class));
-        printer.step("rejected", "%s", String.join(", ", reasons.keySet()));
         return reasons;
     }
 

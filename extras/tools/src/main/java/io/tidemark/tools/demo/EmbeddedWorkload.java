@@ -109,11 +109,7 @@ final class EmbeddedWorkload implements Workload {
             hosts.forEach(HostTracker::poll);
             if (ledger.acknowledged() > before) {
                 lastProgressNs = Machine.nanoTime();
-                printer.progress(
-                        "acknowledged",
-                        ledger.acknowledged(),
-                        ledger.total(),
-                        "records, " + ledger.inFlight() + " in flight");
+                printer.progress("acknowledged", ledger.acknowledged(), ledger.total());
             } else if (Machine.nanoTime() - lastProgressNs > ACKNOWLEDGE_TIMEOUT.toNanos()) {
                 throw new CommandFailure("no host reported an acknowledgement: timeout="
                         + ACKNOWLEDGE_TIMEOUT.toSeconds() + "s, sent=" + ledger.sent() + ", acked="

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -49,6 +50,16 @@ final class IsrHistory {
         return states.stream()
                 .filter(seen -> seen.state().leaderEpoch() > leaderEpoch)
                 .mapToLong(Seen::atNs)
+                .findFirst();
+    }
+
+    /** Returns the first leader that was seen in a higher leader epoch. */
+    OptionalInt firstLeaderAfterEpoch(int leaderEpoch) {
+        return states.stream()
+                .map(Seen::state)
+                .filter(state ->
+                        state.leaderEpoch() > leaderEpoch && !state.leader().isNone())
+                .mapToInt(state -> state.leader().broker())
                 .findFirst();
     }
 

@@ -48,6 +48,8 @@ final class LocalCluster implements Cluster {
         security = settings;
         Directories.create(directory);
         ports.keySet().forEach(this::startBroker);
+        printer.step(
+                "started", "%s in this process, on %s", Story.count(ports.size(), "broker", "brokers"), addresses());
     }
 
     private void startBroker(int broker) {
@@ -72,7 +74,6 @@ final class LocalCluster implements Cluster {
                         .build(),
                 coordination);
         running.put(broker, new Running(started, coordination));
-        printer.step("broker " + broker, "127.0.0.1:%d, in this process", port);
     }
 
     @Override

@@ -7,9 +7,10 @@ import io.tidemark.tools.system.Machine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -26,6 +27,7 @@ final class Outage {
     private final ProgressPrinter printer;
     private final List<Integer> victims;
     private final Map<Integer, PartitionState> before;
+    private final int controllerBefore;
     private final long controllerEpochBefore;
     private long killedAtNs;
     private int inFlightAtKill;
@@ -52,7 +54,8 @@ final class Outage {
         this.printer = printer;
         this.before = watch.states();
         this.controllerEpochBefore = watch.controllerEpoch();
-        this.victims = chooseVictims(watch.controller());
+        this.controllerBefore = watch.controller();
+        this.victims = chooseVictims(controllerBefore);
     }
 
     /** Chooses the brokers to kill and captures the current partition states. */
@@ -64,12 +67,9 @@ final class Outage {
         killedAtNs = Machine.nanoTime();
         inFlightAtKill = inFlight;
         victims.forEach(cluster::kill);
-        printer.step(
-                "kill",
-                "broker %s (%s) with %,d records in flight",
-                victims,
-                mode.name().toLowerCase(Locale.ROOT),
-                inFlight);
+        List<Integer> led = before.keySet().stream().filter(this::hasLostLeader).toList();
+        String who = areAllKilled() ? Story.brokers(victims) : Story.victim(victims.get(0), led, hasLostController());
+        printer.step("killed", "%s with %,d records in flight", who, inFlight);
     }
 
     boolean hasBegun() {
@@ -131,17 +131,25 @@ final class Outage {
     Recovery recover() {
         if (!areAllKilled()) {
             Machine.await("the failover", CHANGE_TIMEOUT, this::hasChanged, this::diagnostics);
-            printer.step("change", "seen after %,d ms: %s", millisSinceKill(Machine.nanoTime()), watch.describe());
+        }
+        // A leader that is elected only after the restart is reported then.
+        boolean isFailoverDone = !areAllKilled() && newLeaderMillis().isPresent() == hasLostAnyLeader();
+        if (isFailoverDone) {
+            printFailover();
         }
         long restartedAtNs = Machine.nanoTime();
         victims.forEach(cluster::restart);
+        printer.step("restarted", "%s", Story.brokers(victims));
         Machine.await(
                 "the killed brokers to rejoin every ISR",
                 FULL_ISR_TIMEOUT,
                 () -> watch.isFullyInSync(before.size()) && newLeaderMillis().isPresent() == hasLostAnyLeader(),
                 this::diagnostics);
         long fullIsrMillis = TimeUnit.NANOSECONDS.toMillis(Machine.nanoTime() - restartedAtNs);
-        printer.step("full ISR", "%,d ms after the restart", fullIsrMillis);
+        if (!isFailoverDone) {
+            printFailover();
+        }
+        printer.step("recovered", "all replicas were in sync %,d ms after the restart", fullIsrMillis);
         return new Recovery(
                 victims,
                 inFlightAtKill,
@@ -149,6 +157,28 @@ final class Outage {
                 fullIsrMillis,
                 controllerEpochBefore,
                 watch.controllerEpoch());
+    }
+
+    private void printFailover() {
+        Map<Integer, Integer> leaders = new TreeMap<>();
+        before.forEach((partition, state) -> {
+            if (hasLostLeader(partition)) {
+                watch.firstLeaderAfterEpoch(partition, state.leaderEpoch())
+                        .ifPresent(leader -> leaders.put(partition, leader));
+            }
+        });
+        boolean hasNewController = hasLostController() && watch.controllerEpoch() > controllerEpochBefore;
+        printer.step(
+                "failover",
+                "%s",
+                Story.failover(
+                        leaders,
+                        newLeaderMillis().orElse(millisSinceKill(Machine.nanoTime())),
+                        hasNewController ? OptionalInt.of(watch.controller()) : OptionalInt.empty()));
+    }
+
+    private boolean hasLostController() {
+        return victims.contains(controllerBefore);
     }
 
     private boolean areAllKilled() {

@@ -66,16 +66,9 @@ final class ProcessCluster implements Cluster {
             server.start();
             servers.put(broker, server);
         });
-        ports.keySet().forEach(this::awaitReady);
-    }
-
-    private void awaitReady(int broker) {
-        server(broker).awaitReady(START_TIMEOUT);
+        servers.values().forEach(server -> server.awaitReady(START_TIMEOUT));
         printer.step(
-                "broker " + broker,
-                "127.0.0.1:%d, pid %d",
-                Objects.requireNonNull(ports.get(broker)),
-                child(broker).pid());
+                "started", "%s on %s", Story.count(ports.size(), "broker process", "broker processes"), addresses());
     }
 
     private Server server(int broker) {
@@ -124,7 +117,7 @@ final class ProcessCluster implements Cluster {
                     + child(broker).pid());
         }
         server(broker).start();
-        awaitReady(broker);
+        server(broker).awaitReady(START_TIMEOUT);
     }
 
     @Override

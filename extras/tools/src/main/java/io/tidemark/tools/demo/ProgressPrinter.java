@@ -3,69 +3,69 @@ package io.tidemark.tools.demo;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Terminal;
 import java.util.Locale;
-import java.util.function.Supplier;
 
 /**
- * Prints progress to standard error. On a terminal the progress line is redrawn; otherwise a line is printed every 10
- * percent. Thread-safe.
+ * Prints the steps of a run to standard error. On a terminal, progress is one line that the next step replaces.
+ * Elsewhere it is printed when the first record is done, and then after 10 s without output. Thread-safe.
  */
 final class ProgressPrinter {
-    private static final int LABEL_WIDTH = 12;
     private static final long REWRITE_INTERVAL_NS = 100_000_000;
+    private static final long LINE_INTERVAL_NS = 10_000_000_000L;
 
     private final Terminal terminal;
-    private boolean isLineOpen;
+    private final long intervalNs;
+    private int openLineLength;
     private boolean isSilent;
-    private long lastRewriteNs;
-    private int lastTenth = -1;
+    private boolean hasProgress;
+    private long lastOutputNs;
 
     ProgressPrinter(Terminal terminal) {
         this.terminal = terminal;
-        this.lastRewriteNs = Machine.nanoTime() - REWRITE_INTERVAL_NS;
+        this.intervalNs = terminal.isInteractive() ? REWRITE_INTERVAL_NS : LINE_INTERVAL_NS;
+    }
+
+    /** Formats a line whose text starts in the same column as that of the others. */
+    static String line(String label, String format, Object... args) {
+        return String.format(Locale.ROOT, "%-12s %s", label, String.format(Locale.ROOT, format, args));
     }
 
     synchronized void step(String label, String format, Object... args) {
-        if (isSilent) {
-            return;
+        if (!isSilent) {
+            eraseProgress();
+            terminal.err().println(line(label, format, args));
+            lastOutputNs = Machine.nanoTime();
         }
-        endLine();
-        terminal.err()
-                .printf(Locale.ROOT, "%-" + LABEL_WIDTH + "s %s%n", label, String.format(Locale.ROOT, format, args));
     }
 
-    synchronized void progress(String label, long done, long total, String detail) {
-        if (isSilent) {
+    synchronized void progress(String label, long done, long total) {
+        long nowNs = Machine.nanoTime();
+        if (isSilent || done == 0 || (hasProgress && nowNs - lastOutputNs < intervalNs)) {
             return;
         }
-        // Callers report far more often than a line is printed.
-        Supplier<String> text =
-                () -> String.format(Locale.ROOT, "%-" + LABEL_WIDTH + "s %,d of %,d %s", label, done, total, detail);
+        hasProgress = true;
+        lastOutputNs = nowNs;
+        String text = line(label, "%,d of %,d records so far", done, total);
         if (terminal.isInteractive()) {
-            long nowNs = Machine.nanoTime();
-            if (nowNs - lastRewriteNs >= REWRITE_INTERVAL_NS || done == total) {
-                lastRewriteNs = nowNs;
-                terminal.err().print("\r\u001b[K" + text.get());
-                isLineOpen = true;
-            }
+            eraseProgress();
+            terminal.err().print(text);
+            openLineLength = text.length();
         } else {
-            int tenth = (int) (done * 10 / Math.max(1, total));
-            if (tenth != lastTenth) {
-                lastTenth = tenth;
-                terminal.err().println(text.get());
-            }
+            terminal.err().println(text);
         }
     }
 
     /** Suppresses further output, because failures during shutdown are expected. */
     synchronized void mute() {
-        endLine();
+        eraseProgress();
         isSilent = true;
     }
 
-    private void endLine() {
-        if (isLineOpen) {
-            terminal.err().println();
-            isLineOpen = false;
+    /** Makes room for other output. Uses no escape sequence, which a Windows console may print literally. */
+    synchronized void eraseProgress() {
+        if (openLineLength > 0) {
+            terminal.err().print("\r" + " ".repeat(openLineLength) + "\r");
+            terminal.err().flush();
+            openLineLength = 0;
         }
     }
 }

@@ -36,7 +36,7 @@ final class ReadBack {
                     }
                     lastProgressNs = Machine.nanoTime();
                 }
-                printer.progress("read", ledger.read(), expected, "records");
+                printer.progress("read", ledger.read(), expected);
                 if (Machine.nanoTime() - lastProgressNs > IDLE_MAX.toNanos()) {
                     throw new CommandFailure("no record arrived for " + IDLE_MAX.toSeconds()
                             + "s while reading back: read=" + ledger.read() + ", expected=" + expected);

@@ -51,6 +51,7 @@ final class RunDirectory {
         try {
             return steps.getAsBoolean();
         } finally {
+            printer.eraseProgress();
             cleanUp(cluster, isKept && isUsed);
             hook.close();
         }

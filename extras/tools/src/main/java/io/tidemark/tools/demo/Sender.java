@@ -106,6 +106,6 @@ final class Sender {
     }
 
     private void printProgress() {
-        printer.progress("acknowledged", ledger.acknowledged(), total, "records, " + ledger.inFlight() + " in flight");
+        printer.progress("acknowledged", ledger.acknowledged(), total);
     }
 }

@@ -80,7 +80,6 @@ final class StoreSwap implements CoordinationService {
 
     /** Returns the longest wait for an acknowledgement, in milliseconds. */
     private long move(String from, String to, IntConsumer sendUpTo) {
-        printer.step("move", "from %s to %s, while the brokers run", name(from), name(to));
         int sentBefore = sent.sent();
         int acknowledgedBefore = sent.acknowledged();
         int share = sent.total() / 5;
@@ -103,7 +102,8 @@ final class StoreSwap implements CoordinationService {
         long gapMillis = TimeUnit.NANOSECONDS.toMillis(sent.takeRecentGapNs(Machine.nanoTime()));
         printer.step(
                 "moved",
-                "to %s; %,d records were acknowledged meanwhile, with a longest gap of %,d ms",
+                "the metadata from %s to %s while %,d records were acknowledged; longest wait %,d ms",
+                name(from),
                 name(to),
                 sent.acknowledged() - acknowledgedBefore,
                 gapMillis);
@@ -114,8 +114,7 @@ final class StoreSwap implements CoordinationService {
         CoordinationConfig config = CoordinationConfig.builder().build();
         try (MetadataStore source = MetadataStore.open(from, config);
                 MetadataStore target = MetadataStore.open(to, config)) {
-            MetadataMigration.moveLive(
-                    source, target, MigrationOptions.defaults().withProgress(line -> printer.step("", "%s", line)));
+            MetadataMigration.moveLive(source, target, MigrationOptions.defaults());
         } catch (MigrationException e) {
             throw new CommandFailure("the move to " + name(to) + " failed: " + e.getMessage(), e);
         }

@@ -122,19 +122,22 @@ class DemoResultTest {
     }
 
     @Test
-    void shouldPrintATableThatEndsWithTheVerdict() {
-        String good = table(result(KillMode.LEADER, 100, CLEAN, CHANGED, EQUAL));
-        assertTrue(good.contains("lost                   0\n"), good);
-        assertTrue(good.contains("time to new leader     700 ms\n"), good);
-        assertTrue(good.endsWith("result: OK\n"), good);
-        String bad = table(result(KillMode.LEADER, 99, CLEAN, CHANGED, EQUAL));
+    void shouldPrintASummaryThatEndsWithTheVerdict() {
+        String good = summary(result(KillMode.LEADER, 100, CLEAN, CHANGED, EQUAL));
+        assertEquals("""
+                records      100 sent, 100 acknowledged, 100 read back
+                speed        5,000 records/s, longest wait for an acknowledgement 640 ms, median commit latency 0.15 ms
+                checked      0 lost, 0 duplicated, 0 out of order; the replicas' files hold the same batches
+                result: OK
+                """, good);
+        String bad = summary(result(KillMode.LEADER, 99, CLEAN, CHANGED, EQUAL));
         assertTrue(bad.contains("FAILED: not all records were acknowledged"), bad);
         assertTrue(bad.endsWith("result: FAILED\n"), bad);
     }
 
-    private static String table(DemoResult result) {
+    private static String summary(DemoResult result) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        DemoReport.printTable(result, new PrintStream(out, true, StandardCharsets.UTF_8));
+        DemoReport.print(result, new PrintStream(out, true, StandardCharsets.UTF_8));
         return out.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
     }
 
