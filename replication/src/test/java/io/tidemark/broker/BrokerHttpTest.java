@@ -134,7 +134,12 @@ class BrokerHttpTest {
                     .alterConsumerGroupOffsets(HOSTILE, Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(0)));
             client.producer().send("t", null, new byte[1]).join();
             String name = "\"\\u003Cb\\u003E\\\"\\nERROR\\u007F\"";
-            awaitBody(http, "/api/cluster", "\"id\":" + name, "\"rack\":" + name, "\"topics\":[\"t\"],\"lag\":1,\"topicLags\":{\"t\":1}");
+            awaitBody(
+                    http,
+                    "/api/cluster",
+                    "\"id\":" + name,
+                    "\"rack\":" + name,
+                    "\"topics\":[\"t\"],\"lag\":1,\"topicLags\":{\"t\":1}");
             checkTopicFigures(http, http(cluster.broker(3)));
             int coordinator = client.admin().describeConsumerGroup(HOSTILE).coordinator();
             awaitBody(
@@ -159,11 +164,14 @@ class BrokerHttpTest {
     }
 
     private static void checkGroupWithoutCommits(Client client, RawHttp http) {
-        try (Consumer consumer = client.consumer(ConsumerConfig.builder().groupId("new").build())) {
+        try (Consumer consumer =
+                client.consumer(ConsumerConfig.builder().groupId("new").build())) {
             consumer.subscribe("t");
             Cluster.await("the subscription in the status", () -> {
                 consumer.poll(Duration.ofMillis(50));
-                return http.get("/api/cluster").body().contains("\"topics\":[],\"lag\":null,\"topicLags\":{\"t\":null}");
+                return http.get("/api/cluster")
+                        .body()
+                        .contains("\"topics\":[],\"lag\":null,\"topicLags\":{\"t\":null}");
             });
         }
     }
@@ -174,7 +182,9 @@ class BrokerHttpTest {
         String body = other.get("/api/cluster").body();
         assertTrue(body.contains("\"topics\":[{\"name\":\"t\""), "internal topics come last: " + body);
         assertTrue(body.contains("\"internal\":false,\"partitions\":1,\"replicationFactor\":2,\"minIsr\":1"), body);
-        assertTrue(body.contains("\"settings\":{\"cleanup.policy\":\"compact\""), "the internal topic's settings: " + body);
+        assertTrue(
+                body.contains("\"settings\":{\"cleanup.policy\":\"compact\""),
+                "the internal topic's settings: " + body);
         awaitBody(
                 leader,
                 "/api/cluster",

@@ -113,7 +113,7 @@ class DemoTest {
     private static void checkStory(CommandRun run, String kill, boolean swap) {
         String labels = run.err()
                 .lines()
-                .map(line -> line.split(" ")[0])
+                .map(line -> line.split(" ", 2)[0])
                 .filter(List.of("sending", "moved", "killed", "failover", "restarted", "recovered")::contains)
                 .collect(Collectors.joining(" "));
         String outage = "killed (failover restarted|restarted failover) recovered";

@@ -50,7 +50,8 @@ public record ClusterSample(
     }
 
     /** A group, with the topics that its members subscribe to. Deleted topics and their offsets are left out. */
-    public record Group(String id, String state, int coordinator, int members, List<Offset> offsets, List<String> subscribed) {}
+    public record Group(
+            String id, String state, int coordinator, int members, List<Offset> offsets, List<String> subscribed) {}
 
     /** A committed offset. The lag is {@link #UNKNOWN} without a high watermark. */
     public record Offset(String topic, PartitionId partition, long committed, long lag) {}

@@ -112,7 +112,8 @@ final class SampleReader {
                 group.state(),
                 description.coordinator().brokerId(),
                 description.members().size(),
-                new SampledOffsets(Arrays.copyOf(partitions, count), Arrays.copyOf(committed, count)), subscribed));
+                new SampledOffsets(Arrays.copyOf(partitions, count), Arrays.copyOf(committed, count)),
+                subscribed));
         bytesLeft -= ClusterSample.groupBytes(group.group(), count + subscribed.size());
         return bytesLeft > 0;
     }

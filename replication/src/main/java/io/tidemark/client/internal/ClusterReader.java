@@ -129,7 +129,10 @@ public final class ClusterReader {
                 lags.put(key, offsets.found().offset());
             }
         });
-        return new Progress<>(Collections.unmodifiableMap(starts), Collections.unmodifiableMap(ends), Collections.unmodifiableMap(lags));
+        return new Progress<>(
+                Collections.unmodifiableMap(starts),
+                Collections.unmodifiableMap(ends),
+                Collections.unmodifiableMap(lags));
     }
 
     /** Returns the results of the calls that succeed. */

@@ -107,11 +107,7 @@ public final class BrokerHttp {
 
     /** Enables the endpoints that need a started broker. */
     public void attach(
-            Broker broker,
-            BrokerMetrics local,
-            ClusterSampler sampler,
-            NanoClock clock,
-            EpochClock wallClock) {
+            Broker broker, BrokerMetrics local, ClusterSampler sampler, NanoClock clock, EpochClock wallClock) {
         Supplier<ClusterImage> image = local::image;
         TopicSettings settings = new TopicSettings(local.config());
         long startTimeMs = wallClock.time();
@@ -130,7 +126,8 @@ public final class BrokerHttp {
                     long nowMs = wallClock.time();
                     history.update(current, nowMs);
                     var topics = new TopicStatus(settings, local.replicaSizes(), local.topicTraffic());
-                    var self = new ClusterStatus.Self(config.brokerId(), startTimeMs, state.get(), broker.counters(), topics);
+                    var self = new ClusterStatus.Self(
+                            config.brokerId(), startTimeMs, state.get(), broker.counters(), topics);
                     return new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs).reply();
                 });
         renderers = Map.of(METRICS, metrics, CLUSTER, cluster);

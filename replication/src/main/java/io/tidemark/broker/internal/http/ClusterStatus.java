@@ -154,7 +154,8 @@ final class ClusterStatus {
     }
 
     HttpReply reply() {
-        return Json.reply(200, this::parts, sample.heapBytes() + self.topics.heapBytes() + partitions.size() * PARTITION_BYTES);
+        return Json.reply(
+                200, this::parts, sample.heapBytes() + self.topics.heapBytes() + partitions.size() * PARTITION_BYTES);
     }
 
     private Stream<Json.Fields> parts() {
@@ -221,7 +222,10 @@ final class ClusterStatus {
         Map<String, Long> lags = new TreeMap<>();
         group.offsets().forEach(offset -> lags.merge(offset.topic(), offset.lag(), ClusterStatus::addLags));
         Json.values(json, "topics", lags.keySet());
-        Json.numberOrNull(json, "lag", lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN));
+        Json.numberOrNull(
+                json,
+                "lag",
+                lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN));
         group.subscribed().forEach(topic -> lags.putIfAbsent(topic, ClusterSample.UNKNOWN));
         json.writeObjectFieldStart("topicLags");
         for (Map.Entry<String, Long> lag : lags.entrySet()) {

@@ -115,7 +115,10 @@ final class Json {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            return text.toString().replace("<", "\\u003C").replace(">", "\\u003E").replace("\177", "\\u007F");
+            return text.toString()
+                    .replace("<", "\\u003C")
+                    .replace(">", "\\u003E")
+                    .replace("\177", "\\u007F");
         }
     }
 }

@@ -50,7 +50,8 @@ final class TopicSettings {
 
     /** Returns the topic's own values, without the two keys that only record how min ISR and durability were set. */
     Map<String, String> of(TopicState topic) {
-        Map<String, String> own = new TreeMap<>(TopicLogConfig.overrides(log, topic).toMap());
+        Map<String, String> own =
+                new TreeMap<>(TopicLogConfig.overrides(log, topic).toMap());
         own.remove(TopicConfig.MIN_INSYNC_REPLICAS);
         own.remove(TopicConfig.FLUSH_MESSAGES);
         return own;

@@ -102,7 +102,9 @@ final class Chromium {
 
     void pressEnter() throws Exception {
         for (String type : List.of("keyDown", "keyUp")) {
-            call("Input.dispatchKeyEvent", "\"type\":" + quote(type) + ",\"key\":\"Enter\",\"windowsVirtualKeyCode\":13");
+            call(
+                    "Input.dispatchKeyEvent",
+                    "\"type\":" + quote(type) + ",\"key\":\"Enter\",\"windowsVirtualKeyCode\":13");
         }
     }
 

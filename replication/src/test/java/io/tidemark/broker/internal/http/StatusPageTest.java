@@ -74,7 +74,10 @@ class StatusPageTest {
         for (TopicState topic : List.of(
                 new TopicState(GroupsTopic.NAME, new UUID(GroupsTopic.ID_HIGH, 1), 1, 3, 2, Durability.REPLICATED),
                 new TopicState("constructor", compactedId, 1, 3, 2, Durability.REPLICATED).configured(config))) {
-            builder.topic(topic).partition(new PartitionId(topic.topicId(), 0), image.partition(Images.id(0)).orElseThrow());
+            builder.topic(topic)
+                    .partition(
+                            new PartitionId(topic.topicId(), 0),
+                            image.partition(Images.id(0)).orElseThrow());
         }
         return builder.build();
     }
@@ -88,11 +91,14 @@ class StatusPageTest {
         image.topics().forEach(topic -> traffic.put(topic.topicId(), new Traffic.Counts(end, end * 1024, 0, 0)));
         List<ClusterSample.Offset> offsets = new ArrayList<>();
         offsets.add(new ClusterSample.Offset("orders", Images.id(777), 200, 300));
-        image.topic("constructor").ifPresent(topic -> offsets.add(new ClusterSample.Offset(topic.name(), new PartitionId(topic.topicId(), 0), 1, 7)));
+        image.topic("constructor")
+                .ifPresent(topic ->
+                        offsets.add(new ClusterSample.Offset(topic.name(), new PartitionId(topic.topicId(), 0), 1, 7)));
         var group = new ClusterSample.Group(Images.MARKUP + "\n" + (char) 0x202e, "Stable", 1, 2, offsets, List.of());
         var starting = new ClusterSample.Group("starting", "Stable", 1, 1, List.of(), List.of("orders"));
         var lags = Map.of(Images.id(1500), 400L, Images.id(1000), 100L);
-        var sample = new ClusterSample(nowMs, Map.of(Images.id(0), 100L), ends, lags, List.of(group, starting), true, 0);
+        var sample =
+                new ClusterSample(nowMs, Map.of(Images.id(0), 100L), ends, lags, List.of(group, starting), true, 0);
         var running = new BrokerState(BrokerState.Status.RUNNING, "", Optional.empty());
         var topics = new TopicStatus(SETTINGS, Map.of(Images.id(0), 1L << 30, Images.id(1), 1L << 29), traffic);
         var self = new ClusterStatus.Self(1, startTimeMs, running, Map.of("coordination.connected", 1L), topics);
@@ -199,11 +205,14 @@ class StatusPageTest {
     private void checkTopicView() throws Exception {
         browser.pressEnter();
         browser.await("H2 orders", "document.activeElement.tagName + ' ' + document.activeElement.textContent");
-        assertEquals("true false", browser.evaluate(select("#topics") + ".hidden + ' ' + " + select("#settings") + ".hidden"));
+        assertEquals(
+                "true false",
+                browser.evaluate(select("#topics") + ".hidden + ' ' + " + select("#settings") + ".hidden"));
         assertTrue(browser.evaluate(text("#topic-cluster")).contains("≥ 1,399,200in 1,999 of 2,000 partitions"));
         assertEquals("On broker 1 only, which leads 1,998 of 2,000 partitions", browser.evaluate(text("#local-title")));
         assertEquals(
-                "Size1.5 GiBreplicas of 2 of 2,000 partitionsFrom producers50 KiB/s50 records/sTo consumers0 B/s0 records/s",
+                "Size1.5 GiBreplicas of 2 of 2,000 partitionsFrom producers50 KiB/s50 records/s"
+                        + "To consumers0 B/s0 records/s",
                 browser.evaluate(text("#topic-local")));
         assertEquals("1999|offline|–|123|–|–|–|–|–|–", browser.evaluate(row("topic-partitions", 0)));
         assertEquals("0|online|1|123|100|700|50|1 GiB|–|–", browser.evaluate(row("topic-partitions", 3)));
@@ -220,7 +229,8 @@ class StatusPageTest {
         go("#topic=" + URLEncoder.encode(Images.MARKUP + "x".repeat(300), StandardCharsets.UTF_8));
         assertTrue(browser.evaluate(text("#topic-title h2")).startsWith(Images.MARKUP));
         assertTrue(browser.evaluate(text("#missing")).contains("knows no topic"));
-        assertEquals("true", browser.evaluate("document.documentElement.scrollWidth <= 320 && !document.images.length"));
+        assertEquals(
+                "true", browser.evaluate("document.documentElement.scrollWidth <= 320 && !document.images.length"));
 
         go("#topic=constructor");
         browser.evaluate("window.isOld = true; location.reload()");
@@ -243,13 +253,16 @@ class StatusPageTest {
         show(status(withMoreTopics(new UUID(3, 3)), 950, 5000, 6001), "950");
         assertEquals("– –/s", rates(), "another topic of the same name");
         show(status(600), "600");
-        assertEquals("false true", browser.evaluate(select("#missing") + ".hidden + ' ' + " + select("#settings") + ".hidden"));
+        assertEquals(
+                "false true",
+                browser.evaluate(select("#missing") + ".hidden + ' ' + " + select("#settings") + ".hidden"));
         click("#back");
         browser.await("false", select("#topics") + ".hidden");
     }
 
     private String rates() throws Exception {
-        return browser.evaluate(text("#topic-cluster div:nth-child(2) dd") + " + ' ' + " + text("#topic-local div:nth-child(2) dd"));
+        return browser.evaluate(
+                text("#topic-cluster div:nth-child(2) dd") + " + ' ' + " + text("#topic-local div:nth-child(2) dd"));
     }
 
     /** Refreshes the page without waiting for its timer. */
@@ -260,7 +273,9 @@ class StatusPageTest {
     }
 
     private void go(String hash) throws Exception {
-        browser.evaluate("window.isShown = false; addEventListener('hashchange', () => isShown = true); location.hash = '" + hash + "'");
+        browser.evaluate(
+                "window.isShown = false; addEventListener('hashchange', () => isShown = true); location.hash = '" + hash
+                        + "'");
         browser.await("true", "isShown");
     }
 
