@@ -6,9 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileInUseException;
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import java.io.IOException;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -40,11 +44,15 @@ class UnmappedLogTest {
     private LogStore store;
 
     private Log open(LogConfig.Builder config) {
+        return open(files, config);
+    }
+
+    private Log open(FileSystem fileSystem, LogConfig.Builder config) {
         final LogStoreConfig storeConfig = LogStoreConfig.builder()
                 .retentionInterval(Duration.ZERO)
                 .reserveBytes(0)
                 .build();
-        store = LogStore.open(directory, storeConfig, files, time.epochClock(), time.nanoClock());
+        store = LogStore.open(directory, storeConfig, fileSystem, time.epochClock(), time.nanoClock());
         return store.openLog(PARTITION, TOPIC_ID, config.build());
     }
 
@@ -111,6 +119,31 @@ class UnmappedLogTest {
         assertTrue(store.delete(PARTITION, TOPIC_ID));
         store.maintain();
         assertEquals(0, store.pendingRemovals());
+    }
+
+    @Test
+    void shouldWaitForASlowFsyncBeforeItRenamesADeletedLog() throws Exception {
+        final StalledFileSystem stalled =
+                new StalledFileSystem(files, StalledFileSystem.Call.FORCE, path -> path.endsWith(FIRST));
+        final Log log = open(stalled.fileSystem(), LogConfig.builder());
+        log.append(value(10, 1));
+        final Thread flush = new Thread(LogMaintenance.of(log).backgroundFlush()::run);
+        final FutureTask<Boolean> deleted = new FutureTask<>(() -> store.delete(PARTITION, TOPIC_ID));
+        final Thread deleter = new Thread(deleted);
+        try {
+            flush.start();
+            stalled.awaitStall();
+            final long renames = files.calls(Call.RENAME);
+            deleter.start();
+            while (deleter.isAlive() && deleter.getState() != Thread.State.TIMED_WAITING) {
+                Thread.onSpinWait();
+            }
+            assertEquals(renames, files.calls(Call.RENAME));
+        } finally {
+            stalled.release();
+        }
+        assertTrue(deleted.get());
+        flush.join();
     }
 
     @Test

@@ -6,20 +6,25 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Flushes one log for which no caller waits, and seals its rolled segments. The flush lock is released during each
  * fsync, so that truncation, retention and the rest of maintenance continue. An fsync counts only if the log was not
  * truncated meanwhile.
  *
- * <p>Any thread may call {@link #run} and {@link #sealRolled}. The other methods belong to the maintenance thread.
+ * <p>Any thread may call {@link #run}, {@link #sealRolled} and {@link #awaitClosedFiles}. The other methods
+ * belong to the maintenance thread.
  */
 public final class BackgroundFlush {
     private static final long SPACE_RETRY_MS = 1_000;
     private static final long DESCRIPTOR_RETRY_MS = 100;
+    private static final long FSYNC_POLL_NS = 1_000_000;
     private static final long NEVER = Long.MAX_VALUE;
 
     private final LogState state;
+    private final AtomicInteger fsyncsInFlight = new AtomicInteger();
     private volatile long retryAtMs = Long.MIN_VALUE;
     private long requestedMs = Long.MIN_VALUE;
     private long unflushedBytes;
@@ -102,6 +107,18 @@ public final class BackgroundFlush {
         checkAgain();
     }
 
+    /** On Windows, waits until no fsync keeps a file of the closed log open, so that its directory can be renamed. */
+    public void awaitClosedFiles() {
+        boolean isInterrupted = false;
+        while (state.files().fileSystem().isWindows() && fsyncsInFlight.get() > 0) {
+            isInterrupted |= Thread.interrupted();
+            LockSupport.parkNanos(FSYNC_POLL_NS);
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     /** Flushes and seals the segments that were rolled before the call, oldest first. */
     void sealRolled() throws IOException {
         final LogView view = state.view();
@@ -133,11 +150,14 @@ public final class BackgroundFlush {
             truncations = state.truncations();
             size = segment.size();
             file = segment.beginForce();
+            fsyncsInFlight.incrementAndGet();
         }
         try (file) {
             file.force();
         } catch (final NoSpaceException e) {
             throw new IOException("fsync found no space: file=" + segment.path(), e);
+        } finally {
+            fsyncsInFlight.decrementAndGet();
         }
         synchronized (state.flushLock()) {
             if (!isUsable() || state.truncations() != truncations) {

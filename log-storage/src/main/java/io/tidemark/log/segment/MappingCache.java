@@ -1,5 +1,6 @@
 package io.tidemark.log.segment;
 
+import io.tidemark.log.io.SystemFileSystem;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,10 +38,10 @@ public final class MappingCache {
         this(mappingsMax, indexBytesMax, true);
     }
 
-    /** Unless {@code canMap}, the limit on mappings applies to the files that are open for readers. */
+    /** Unless {@code canMap}, the limit applies to files open for readers, and is at most an eighth of all. */
     public MappingCache(int mappingsMax, long indexBytesMax, boolean canMap) {
         this.canMap = canMap;
-        this.mappingsMax = mappingsMax;
+        this.mappingsMax = canMap ? mappingsMax : (int) Math.min(mappingsMax, SystemFileSystem.openFilesMax() / 8);
         this.indexBytesMax = indexBytesMax;
         this.memory = new IndexMemory(indexBytesMax);
     }

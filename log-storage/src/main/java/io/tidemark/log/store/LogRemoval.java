@@ -3,6 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.core.Internals;
+import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import java.io.IOException;
@@ -118,6 +119,7 @@ public final class LogRemoval {
             } else {
                 open.close();
             }
+            LogMaintenance.of(open).backgroundFlush().awaitClosedFiles();
         }
         // Cancel pending file cleanup, because a new log may reuse the file names.
         final List<MappedFile> leased = cleanup.takeBelow(directories.directoryOf(partition));
