@@ -123,7 +123,7 @@ class TopicSettingsTest {
                 remote.storage.enable=TRUE max.decompressed.message.bytes=1000 compression.type=none
                 compression.gzip.level=0 flush.messages=0 flush.ms=-1 local.retention.ms=-3 preallocate=1
                 leader.replication.throttled.replicas=0 message.format.version=new segment.bytes=2147483648
-                cleanup.policy=compact,none min.insync.replicas=-1 offset.metadata.max.bytes=1
+                cleanup.policy=compact,none min.insync.replicas=-1 offset.metadata.max.bytes=1 retention.ms=7d
                 """)
                 .forEach((name, value) -> assertTrue(
                         assertFails(Errors.INVALID_CONFIG, alter("strict", OpType.SET, Map.of(name, value)))
