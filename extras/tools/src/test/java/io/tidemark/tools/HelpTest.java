@@ -52,12 +52,13 @@ final class HelpTest {
     @Test
     @DisabledOnOs(OS.WINDOWS)
     void shouldCompleteInBash(@TempDir Path directory) throws Exception {
-        Files.writeString(directory.resolve("my plan.json"), "");
-        Files.writeString(
-                directory.resolve("script"), CommandRun.of("completion").out() + """
+        String script = CommandRun.of("completion").out();
+        assertFalse(script.contains("compopt"), "zsh and Bash 3.2 lack it");
+        assertTrue(script.contains("-o default tidemark"), "the shell completes file names");
+        Files.writeString(directory.resolve("script"), script + """
                 try() {
                   COMP_WORDS=(tidemark "$@"); COMP_CWORD=$#; COMP_LINE="tidemark $*"; COMPREPLY=()
-                  _complete_tidemark 2> /dev/null
+                  _complete_tidemark
                   (IFS=,; echo "${COMPREPLY[*]}")
                 }
                 try pro
@@ -65,7 +66,7 @@ final class HelpTest {
                 try topic add-
                 try topic reassign th
                 try consume orders --with-o
-                try topic reassign start --plan my
+                try produce orders --compression z
                 """);
         Process bash = new ProcessBuilder("bash", "script")
                 .directory(directory.toFile())
@@ -73,7 +74,7 @@ final class HelpTest {
                 .start();
 
         assertEquals(
-                List.of("produce", "demo", "add-partitions", "throttle", "--with-offsets", "my plan.json"),
+                List.of("produce", "demo", "add-partitions", "throttle", "--with-offsets", "zstd"),
                 new String(bash.getInputStream().readAllBytes(), UTF_8).lines().toList());
         assertTrue(CommandRun.of("completion", "fish").err().contains("only for bash and zsh"));
     }

@@ -21,11 +21,6 @@ import picocli.CommandLine.Spec;
             "Moves the metadata of a cluster to another coordination store.",
             "With --live the brokers keep running; without it they must be stopped. If the command is interrupted,"
                     + " run it again."
-        },
-        footerHeading = "%nExamples:%n",
-        footer = {
-            "  tidemark metadata move --live --from zk://zk1:2181/t --to etcd://e1:2379/t",
-            "  tidemark metadata move --abort --from zk://zk1:2181/t"
         })
 final class MoveCommand extends Subcommand implements Runnable {
     private final StoreOptions from = new StoreOptions("--from-", "--from");

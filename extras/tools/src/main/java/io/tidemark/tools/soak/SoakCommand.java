@@ -1,6 +1,7 @@
 package io.tidemark.tools.soak;
 
 import io.tidemark.tools.cli.Subcommand;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.CommandFailure;
@@ -36,7 +37,8 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
     @Option(
             names = "--minutes",
             paramLabel = "M",
-            description = "How long to start new rounds of faults; may be a fraction (default: 20).")
+            converter = UnitOptions.Minutes.class,
+            description = "How long to start new rounds of faults, such as 0.5 or 2h (default: 20).")
     private double minutes = 20;
 
     @Option(names = "--seed", paramLabel = "S", description = "The seed of the fault plan (default: 1).")
@@ -55,6 +57,7 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
     @Option(
             names = "--silence-max-ms",
             paramLabel = "MS",
+            converter = UnitOptions.Millis.class,
             description = "The brokers' broker.silence.max.ms; -1 turns it off (default: 500).")
     private long silenceMaxMs = 500;
 
