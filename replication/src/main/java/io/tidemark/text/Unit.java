@@ -2,8 +2,6 @@ package io.tidemark.text;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -29,6 +27,8 @@ public enum Unit {
     private static final int LENGTH_MAX = 100;
     private static final Pattern WHOLE = Pattern.compile("[-+]?\\p{Nd}+");
     private static final Pattern TERM = Pattern.compile("(\\d+(?:\\.\\d+)?|\\.\\d+) *([A-Za-z]+) *");
+    private static final Pattern ISO_DURATION =
+            Pattern.compile("(?i)P(?=T?\\d)(\\d+D)?(T(\\d+H)?(\\d+M)?([\\d.]+S)?)?");
     private static final Pattern SIZE_KEY =
             Pattern.compile(".*\\.bytes(\\.max)?|batch\\.size|buffer\\.memory|log\\.cleaner\\.dedupe\\.buffer\\.size");
 
@@ -106,7 +106,8 @@ public enum Unit {
         if (text.matches("-\\d.*[A-Za-z]")) {
             throw new IllegalArgumentException("0 or more if it has a unit");
         }
-        BigDecimal total = this != BYTES && text.matches("(?i)P[^-]+") ? isoNanos(text) : sumOfTerms(text);
+        boolean isIso = this != BYTES && ISO_DURATION.matcher(text).matches();
+        BigDecimal total = sumOfTerms(isIso ? text.toLowerCase(Locale.ROOT).replaceAll("[pt]", "") : text);
         return total.divide(BigDecimal.valueOf(size), new MathContext(2 * LENGTH_MAX));
     }
 
@@ -131,17 +132,6 @@ public enum Unit {
             total = total.add(new BigDecimal(term.group(1)).multiply(BigDecimal.valueOf(factor)));
         }
         return total;
-    }
-
-    private BigDecimal isoNanos(String text) {
-        try {
-            Duration duration = Duration.parse(text);
-            return BigDecimal.valueOf(duration.toSeconds())
-                    .movePointRight(9)
-                    .add(BigDecimal.valueOf(duration.toNanosPart()));
-        } catch (DateTimeParseException notIso) {
-            throw malformed();
-        }
     }
 
     private IllegalArgumentException malformed() {
