@@ -15,8 +15,8 @@ final class CompletionCommand extends Subcommand implements Runnable {
     static final String NAME = "completion";
 
     /**
-     * picocli completes file names with compopt, which zsh and Bash 3.2 lack, and only for options of type Path. Without
-     * these lines, the shell's own completion of file names applies wherever the script offers nothing.
+     * picocli completes file names with compopt, which zsh and Bash 3.2 lack, and only for options of type Path.
+     * Without these lines, the shell completes file names itself wherever the script offers nothing.
      */
     private static final Pattern FILE_COMPLETION = Pattern.compile("(?m)^.*(compopt.*|# files)\\n");
 
