@@ -68,7 +68,9 @@ final class Outage {
         inFlightAtKill = inFlight;
         victims.forEach(cluster::kill);
         List<Integer> led = before.keySet().stream().filter(this::hasLostLeader).toList();
-        String who = areAllKilled() ? Story.brokers(victims) : Story.victim(victims.get(0), led, hasLostController());
+        String who = areAllKilled()
+                ? Story.brokers(victims)
+                : Story.victim(victims.get(0), mode == KillMode.FOLLOWER, led, hasLostController());
         printer.step("killed", "%s with %,d records in flight", who, inFlight);
     }
 

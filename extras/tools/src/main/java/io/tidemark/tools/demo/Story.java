@@ -20,9 +20,14 @@ final class Story {
     }
 
     /** Names a killed broker and its roles. */
-    static String victim(int broker, List<Integer> ledPartitions, boolean isController) {
+    static String victim(int broker, boolean isKilledAsFollower, List<Integer> ledPartitions, boolean isController) {
         List<String> roles = new ArrayList<>();
-        roles.add(ledPartitions.isEmpty() ? "follower" : "leader of " + named("partition", ledPartitions));
+        if (isKilledAsFollower) {
+            roles.add("follower of partition 0");
+        }
+        if (!ledPartitions.isEmpty()) {
+            roles.add("leader of " + named("partition", ledPartitions));
+        }
         if (isController) {
             roles.add("controller");
         }

@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
 class StoryTest {
     @Test
     void shouldNameTheRolesOfAKilledBroker() {
-        assertEquals("broker 2 (follower)", Story.victim(2, List.of(), false));
-        assertEquals("broker 1 (leader of partitions 0 and 2, controller)", Story.victim(1, List.of(0, 2), true));
+        assertEquals("broker 2 (follower of partition 0)", Story.victim(2, true, List.of(), false));
+        assertEquals(
+                "broker 1 (leader of partitions 0 and 2, controller)", Story.victim(1, false, List.of(0, 2), true));
     }
 
     @Test
