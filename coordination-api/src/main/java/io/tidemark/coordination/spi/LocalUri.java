@@ -61,10 +61,10 @@ public final class LocalUri {
     /**
      * Returns the directory of a durable store.
      *
-     * @throws IllegalArgumentException if the URI has no absolute path, or has other parts
+     * @throws IllegalArgumentException if the URI has no absolute path, has other parts, or names a variable
      */
     public static Path directory(URI uri) {
-        return Path.of(path(uri, DurableFiles.IS_WINDOWS));
+        return TypedPath.parse("the directory of local:", path(uri, DurableFiles.IS_WINDOWS));
     }
 
     static String path(URI uri, boolean isWindows) {

@@ -53,6 +53,15 @@ final class LocalUriTest {
     }
 
     @Test
+    void shouldRejectAVariableThatNoShellExpanded() {
+        String message = assertThrows(
+                        IllegalArgumentException.class,
+                        () -> LocalUri.directory(Coordinations.parse("local:/data/${USER}")))
+                .getMessage();
+        assertTrue(message.startsWith("the directory of local: must be a path without variables"), message);
+    }
+
+    @Test
     void shouldFindTheDirectoryInItsOwnUri(@TempDir Path root) {
         Path directory = root.resolve("C# 100%20 [a]");
         assertEquals(directory, LocalUri.directory(Coordinations.parse(LocalUri.of(directory))));
