@@ -90,6 +90,8 @@ public final class Directories {
                             "cannot remove the directory: directory=" + directory + ", cause=" + describe(e), e);
                 }
                 failure = e;
+            }
+            if (Machine.isWindows()) {
                 // Windows cannot delete a mapped file, and a collection releases the mappings of SharedFiles.
                 System.gc();
             }

@@ -31,6 +31,17 @@ class DirectoriesTest {
     }
 
     @Test
+    void shouldRemoveAFileThatWasMapped() {
+        Path file = root.resolve("a/file");
+        SharedFiles.create(file, new byte[1]);
+        SharedFiles.map(file).put((byte) 1);
+
+        Directories.delete(root.resolve("a"));
+
+        assertFalse(Files.exists(root.resolve("a")));
+    }
+
+    @Test
     void shouldReportWhetherItCreatedTheDirectory() {
         assertTrue(Directories.createEmpty(root.resolve("new/deep")));
         assertFalse(Directories.createEmpty(root.resolve("new/deep")));
