@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -362,6 +364,7 @@ class RecoveryTest {
 
     // ST-21: the error names the directory or read-only file that blocks the write. No data is lost.
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs POSIX permissions")
     void shouldNameALeftOverFileThatItCannotReplace() throws IOException {
         final Path copy = killed(30);
         final Path left = copy.resolve("tidemark.recovery-points.tmp");

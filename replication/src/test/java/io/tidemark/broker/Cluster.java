@@ -35,6 +35,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.agrona.CloseHelper;
+import org.junit.jupiter.api.condition.OS;
 
 /** Real brokers in this JVM, each with its own client of one in-memory coordination service. */
 final class Cluster implements AutoCloseable {
@@ -169,6 +170,15 @@ final class Cluster implements AutoCloseable {
         }
     }
 
+    private int port(int id) {
+        Socket reservation = reservedPorts.computeIfAbsent(id, unused -> reservePort());
+        if (!OS.LINUX.isCurrentOs()) {
+            // Other systems do not let the broker bind a reserved port.
+            CloseHelper.close(reservation);
+        }
+        return reservation.getLocalPort();
+    }
+
     Path directory(int id) {
         return root.resolve("broker-" + id);
     }
@@ -178,7 +188,7 @@ final class Cluster implements AutoCloseable {
                 .brokerId(id)
                 .dataDirectory(root.resolve("broker-" + id))
                 .coordination("local:")
-                .port(reservedPorts.computeIfAbsent(id, unused -> reservePort()).getLocalPort())
+                .port(port(id))
                 .lanes(lanes)
                 .sessionTtl(sessionTtl)
                 .segmentBytes(1 << 20)

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker with {@code local:} keeps its metadata in its data directory. */
@@ -26,7 +27,9 @@ class LocalMetadataTest {
 
     @Test
     void shouldKeepTopicsAcrossCloseAbortAndAMoveOfTheDirectory() throws IOException {
-        Path first = Path.of("").toAbsolutePath().relativize(root.resolve("my data %20 #1?"));
+        Path first = OS.WINDOWS.isCurrentOs()
+                ? root.resolve("my data %20 #1")
+                : Path.of("").toAbsolutePath().relativize(root.resolve("my data %20 #1?"));
         try (Broker broker = Broker.start(SingleBroker.config(first).build())) {
             SingleBroker.createAndSend(broker.address());
         }
@@ -89,7 +92,8 @@ class LocalMetadataTest {
         assertFalse(Files.exists(root.resolve(LocalMetadata.DIRECTORY)));
 
         String uri = "local:" + root.toRealPath().resolve("coordination");
-        assertTrue(text.contains("tidemark metadata rebuild --to " + uri + " " + root.toRealPath()), text);
+        String unquoted = OS.WINDOWS.isCurrentOs() ? text.replace("\"", "") : text;
+        assertTrue(unquoted.contains("tidemark metadata rebuild --to " + uri + " " + root.toRealPath()), text);
         try (MetadataStore store = MetadataStore.open(uri, CoordinationConfig.defaults())) {
             MetadataRebuild.from(List.of(DirectoryInventory.scan(root))).writeTo(store, MigrationOptions.defaults());
         }

@@ -12,6 +12,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ScramCredentialsFileTest {
@@ -34,11 +36,14 @@ class ScramCredentialsFileTest {
         assertTrue(file.remove("zoë"));
         assertFalse(file.remove("zoë"));
         assertEquals(List.of("app"), file.users());
-        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path)));
+        if (!OS.WINDOWS.isCurrentOs()) {
+            assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path)));
+        }
         assertFalse(Files.readString(path).contains("open-sesame"));
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege there")
     void shouldKeepCommentsAndLinksOfAFileEditedOnWindows() throws IOException {
         file.put("a", PASSWORD);
         Files.writeString(path, "\uFEFF" + Files.readString(path).replace("\n", " \r\n") + "\r\n# billing");

@@ -14,6 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.function.Executable;
 
 class TidemarkClusterTest {
@@ -88,6 +90,7 @@ class TidemarkClusterTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "listens on ports that another cluster has reserved")
     void fixedPortsAreUsedAndAFailedStartReleasesThem() throws Exception {
         try (var other = new TidemarkCluster().start()) {
             int port = URI.create("//" + other.addresses()).getPort();

@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.agrona.CloseHelper;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,10 @@ final class SampleCluster implements AutoCloseable {
         if (onZooKeeper) {
             ServerCnxnFactory server =
                     ServerCnxnFactory.createFactory(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
-            server.startup(new ZooKeeperServer(store.toFile(), store.toFile(), 2000));
+            ZooKeeperServer zooKeeper = new ZooKeeperServer(store.toFile(), store.toFile(), 2000);
+            server.startup(zooKeeper);
+            // The shutdown leaves the transaction log open, so Windows could not delete it.
+            closers.push(() -> CloseHelper.close(zooKeeper.getTxnLogFactory()::close));
             closers.push(server::shutdown);
             uri = "zk://127.0.0.1:" + server.getLocalPort() + "/tidemark";
         }
