@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.transport.PortProbe;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.broker.internal.FlushAgent;
@@ -424,12 +425,29 @@ final class BrokerLifecycle {
     }
 
     private void awaitStarted(ConductorAgent started, long deadlineNs) {
+        Future<?> registered = started.started().toCompletableFuture();
+        if (PortProbe.fitsIn(config.startTimeout()) && config.coordinationSecurity().tls().isEmpty()) {
+            probeIfLate(registered);
+        }
         await(
-                started.started().toCompletableFuture(),
+                registered,
                 deadlineNs,
                 "broker could not register in time: brokerId=" + config.brokerId() + ", coordination="
                         + withoutUserInfo(config.coordination()) + ", waited=" + config.startTimeout()
                         + "; check that the coordination service is up and can be reached from here");
+    }
+
+    private void probeIfLate(Future<?> registered) {
+        try {
+            await(registered, nanoClock.nanoTime() + PortProbe.DELAY.toNanos(), "");
+        } catch (BrokerStartException failed) {
+            if (!(failed.getCause() instanceof TimeoutException)) {
+                throw failed;
+            }
+            PortProbe.wrongCoordinationPorts(config.coordination()).ifPresent(problem -> {
+                throw new BrokerStartException(problem + ": brokerId=" + config.brokerId(), failed.getCause());
+            });
+        }
     }
 
     private <T> T await(Future<T> future, long deadlineNs, String timeoutText) {

@@ -64,6 +64,7 @@ final class NettyConnection implements RawConnection, FrameSink {
     private boolean writableDeferred;
     private boolean closedByUs;
     private boolean isLeaving;
+    private boolean hasRead;
     private boolean isDeliveringRest;
     private @Nullable Throwable cause;
 
@@ -406,6 +407,7 @@ final class NettyConnection implements RawConnection, FrameSink {
 
     /** Delivers the frame and the remaining bytes that the previous transport had read. */
     void resumeAfterHandover(Frame first, DirectBuffer rest) {
+        hasRead = true;
         open();
         try {
             if (state == State.OPEN) {
@@ -551,6 +553,10 @@ final class NettyConnection implements RawConnection, FrameSink {
     }
 
     private void onRead(ByteBuf bytes) {
+        if (!hasRead && !assembler.hasGathered()) {
+            ForeignProtocols.rejectHttp(bytes, framing, isOutbound, sendBuffer);
+        }
+        hasRead = true;
         final ReplyBuffer replies = replyHolder.buffer();
         if (replies != null) {
             if (tls == null) {

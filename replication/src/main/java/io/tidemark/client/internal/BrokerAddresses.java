@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.transport.PortProbe;
 import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.agent.Deadlines;
@@ -81,11 +82,13 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
         final Optional<Entry> clusterId;
         final Optional<StoreMarker> marker;
         try (Coordination coordination = Coordinations.open(uri, times)) {
-            for (Entry entry : coordination
-                    .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
-                    .toCompletableFuture()
-                    .get()
-                    .entries()) {
+            final var listing = coordination.list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE).toCompletableFuture();
+            if (PortProbe.fitsIn(timeout) && config.coordinationSecurity().tls().isEmpty() && PortProbe.isLate(listing)) {
+                PortProbe.wrongCoordinationPorts(uri).ifPresent(problem -> {
+                    throw new BrokersUnreachableException(problem + "; give brokers as HOST:PORT (--brokers)");
+                });
+            }
+            for (Entry entry : listing.get().entries()) {
                 final BrokerRegistration broker =
                         MetadataJson.decodeBroker(entry.key().toString(), entry.value());
                 addresses.add(new HostPort(broker.host(), broker.port()));

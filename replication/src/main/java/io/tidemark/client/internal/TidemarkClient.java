@@ -1,5 +1,7 @@
 package io.tidemark.client.internal;
 
+import java.util.concurrent.Future;
+import io.tidemark.transport.PortProbe;
 import io.tidemark.client.Admin;
 import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.BrokersUnreachableException;
@@ -120,8 +122,13 @@ public final class TidemarkClient implements Client {
             List<HostPort> addresses,
             long deadlineNs,
             ClientConfig config) {
+        final MetadataCall call = new MetadataCall(Set.of(), 0, deadlineNs);
+        agent.execute(() -> context.calls().add(call));
+        if (PortProbe.fitsIn(config.connectTimeout())) {
+            probeIfLate(agent, call.result(), addresses);
+        }
         try {
-            return agent.ask(new MetadataCall(Set.of(), 0, deadlineNs));
+            return agent.await(call.result());
         } catch (TidemarkException e) {
             if (e instanceof ClientClosedException
                     || e instanceof AuthenticationException
@@ -133,6 +140,17 @@ public final class TidemarkClient implements Client {
                     + config.connectTimeout().toMillis() + ", failures=[" + failures
                     + "]; check that brokers are running there"
                     + agent.cluster().warning());
+        }
+    }
+
+    /** Ends the wait early if every address belongs to another service. */
+    private static void probeIfLate(ClientAgent agent, Future<?> reply, List<HostPort> addresses) {
+        // After a handshake the port is right, and the broker is only slow.
+        if (PortProbe.isLate(reply) && agent.inspect(() -> agent.cluster().clusterId().isEmpty())) {
+            PortProbe.wrongBrokerPorts(addresses.stream().map(HostPort::toString).toList())
+                    .ifPresent(problem -> {
+                        throw new BrokersUnreachableException(problem);
+                    });
         }
     }
 

@@ -37,6 +37,7 @@ import java.util.regex.Pattern;
 final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     private static final int HEADER_BYTES_MAX = 16 * 1024;
     private static final int INPUT_BYTES_MAX = 2 * 1024 * 1024;
+    private static final String MALFORMED = "malformed request; this port serves plain HTTP/1.1";
     private static final Pattern ORIGIN = Pattern.compile("^https?://[^/]*");
 
     private final SocketChannel channel;
@@ -94,7 +95,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         } else if (malformed instanceof TooLongHttpLineException) {
             send(HttpReply.error(414, "the request line is too long"));
         } else if (malformed != null) {
-            send(HttpReply.error(400, "malformed request; this port serves plain HTTP/1.1"));
+            send(HttpReply.error(400, MALFORMED));
         } else if (!isHead && !request.method().equals(HttpMethod.GET)) {
             send(HttpReply.error(405, "this server is read-only; use GET or HEAD"));
         } else {
@@ -110,6 +111,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         connections.sending(this, reply);
         HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status));
         head.headers()
+                .set("Server", "tidemark")
                 .set("Content-Type", reply.contentType)
                 .set("Content-Length", reply.length)
                 .set("Content-Security-Policy", reply.securityPolicy)
@@ -184,6 +186,12 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         close();
     }
 
+    /** The first six bytes of a native, Kafka, ZooKeeper or TLS client have a control character. */
+    private static boolean isBinary(ByteBuf bytes) {
+        int length = Math.min(6, bytes.readableBytes());
+        return bytes.forEachByte(bytes.readerIndex(), length, value -> value < 0 || value >= '\t') >= 0;
+    }
+
     /** Discards what follows the request's headers, and closes a connection that keeps sending. */
     private final class InputLimit extends ChannelInboundHandlerAdapter {
         private long received;
@@ -194,6 +202,12 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
             received += bytes.readableBytes();
             if (hasRequest) {
                 bytes.release();
+            } else if (received == bytes.readableBytes() && isBinary(bytes)) {
+                // The decoder would wait for the end of a line.
+                bytes.release();
+                hasRequest = true;
+                connections.requested(HttpExchange.this);
+                send(HttpReply.error(400, MALFORMED));
             } else {
                 context.fireChannelRead(bytes);
             }

@@ -73,7 +73,7 @@ public final class BrokerConnection implements ConnectionHandler {
     private boolean paused;
     private boolean dirty;
     private boolean silent;
-    private String lastFailure = "not tried yet";
+    private String lastFailure = "no reply to the connection attempt or the handshake yet";
     private @Nullable AuthenticationException authenticationFailure;
 
     /** {@code connectTimeoutNs} covers both connecting and the handshake. */

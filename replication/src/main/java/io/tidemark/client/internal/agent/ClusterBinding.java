@@ -22,7 +22,7 @@ public final class ClusterBinding {
     private volatile Principal principal = Principal.ANONYMOUS;
 
     /** The cluster id; empty until the client is bound. */
-    String clusterId() {
+    public String clusterId() {
         return clusterId;
     }
 
