@@ -6,6 +6,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.log.LogConfig;
@@ -49,12 +50,12 @@ record BrokerSetting<T>(
     private static final List<BrokerSetting<?>> ALL = new ArrayList<>();
 
     static final BrokerSetting<Integer> BROKER_ID = integer("brokerId", "broker.id", -1, 0, Integer.MAX_VALUE);
-    static final BrokerSetting<Path> DATA_DIRECTORY = of("dataDirectory", "data.directory", Path.of(""), Path::of);
+    static final BrokerSetting<Path> DATA_DIRECTORY = of("dataDirectory", "data.directory", Path.of(""), TypedPath::parse);
     static final BrokerSetting<String> COORDINATION = text("coordination", "coordination", "");
     static final BrokerSetting<CoordinationSecurity> COORDINATION_SECURITY =
             withoutKey("coordinationSecurity", CoordinationSecurity.none());
     static final BrokerSetting<Path> COORDINATION_NEXT_FILE =
-            of("coordinationNextFile", "coordination.next.file", Path.of(""), Path::of);
+            of("coordinationNextFile", "coordination.next.file", Path.of(""), TypedPath::parse);
     static final BrokerSetting<SecurityConfig> SECURITY = withoutKey("security", SecurityConfig.none());
     static final BrokerSetting<String> HOST = text("host", "host", "127.0.0.1");
     static final BrokerSetting<String> ADVERTISED_HOST = text("advertisedHost", "advertised.host", "");

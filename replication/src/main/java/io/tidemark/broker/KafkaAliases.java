@@ -128,10 +128,6 @@ final class KafkaAliases {
             throw new IllegalArgumentException(alias + " must name one directory: directories=" + directories.size()
                     + "; combine the disks into one volume, or run one broker per disk");
         }
-        if (text.matches("[\"'].*|.*\\s#.*")) {
-            throw new IllegalArgumentException(
-                    alias + " must be a path without quotes or a comment: " + alias + "=" + text);
-        }
         return directories.get(0);
     }
 }

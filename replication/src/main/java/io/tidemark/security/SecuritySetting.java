@@ -1,5 +1,6 @@
 package io.tidemark.security;
 
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.security.internal.Scram;
@@ -108,7 +109,11 @@ record SecuritySetting<T>(String key) {
 
     private static Path path(String text) {
         require(!text.isEmpty() && text.indexOf('\0') < 0, "must be a path");
-        return Path.of(text);
+        try {
+            return TypedPath.parse(text);
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException("must be " + invalid.getMessage(), invalid);
+        }
     }
 
     private static boolean bool(String text) {

@@ -9,6 +9,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import io.tidemark.coordination.spi.TypedPath;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -128,7 +129,8 @@ class ReplicationArchitectureTest {
                             SystemSeam.class,
                             TlsMaterial.class,
                             TlsStore.class,
-                            TypedText.class))));
+                            TypedPath.class,
+ TypedText.class))));
 
     @ArchTest
     static final ArchRule NETTY_IS_NAMED_BY_THE_TRANSPORT_ONLY = noClasses()

@@ -1,5 +1,7 @@
 package io.tidemark.tools;
 
+import io.tidemark.tools.cli.TextFiles;
+import java.nio.file.Path;
 import io.tidemark.client.Acks;
 import io.tidemark.tools.admin.ClusterCommand;
 import io.tidemark.tools.admin.TopicCommand;
@@ -126,6 +128,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         Examples.addTo(line);
         line.setCaseInsensitiveEnumValuesAllowed(true);
+        line.registerConverter(Path.class, TextFiles::path);
         line.registerConverter(Acks.class, KafkaOptions::acks);
         line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
         line.setErr(new PrintWriter(terminal.err(), true, StandardCharsets.UTF_8));

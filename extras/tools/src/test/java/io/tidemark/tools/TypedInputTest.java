@@ -3,8 +3,10 @@ package io.tidemark.tools;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Properties;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
@@ -123,6 +125,35 @@ final class TypedInputTest {
         assertEquals(
                 input + "\n",
                 succeed("", "consume --topic bytes --from-beginning --max-messages 6 --timeout-ms 60000"));
+    }
+
+    @Test
+    void shouldConvertInputFromPowerShell() {
+        byte[] input = "\uFEFFa\r\n\u010A\uD83D\uDE00".getBytes(StandardCharsets.UTF_16LE);
+        succeed("", "topic create wide");
+
+        succeed(new String(input, ISO_8859_1), "produce wide");
+
+        assertEquals(
+                new String("a\n\u010A\uD83D\uDE00\n".getBytes(UTF_8), ISO_8859_1),
+                succeed("", "consume wide --from-beginning --max-messages 2 --timeout-ms 60000"));
+        assertFails("is not UTF-16", run("\u00FF\u00FEodd", "produce wide"));
+    }
+
+    @Test
+    void shouldRejectShellSyntaxInEveryPath() {
+        for (String key : List.of("data.directory", "log.dirs", "coordination.next.file", "coordination.tls.trust.file",
+                "ssl.keystore.location", "sasl.credentials.file", "authorizer.rules.file", "sasl.password.file")) {
+            Properties properties = new Properties();
+            properties.setProperty(key, "/a # fast");
+            String message = assertThrows(IllegalArgumentException.class, () -> BrokerConfig.from(properties))
+                    .getMessage();
+            assertTrue(message.contains(key.replace("coordination.tls", "tls") + " must be a path without a"), message);
+        }
+        assertTrue(run("", "topic list --command-config=$HOME/a").err().contains("without variables"));
+        assertFails(
+                Path.of(System.getProperty("user.home"), "no-such-file").toString(),
+                run("", "topic list --command-config=~/no-such-file"));
     }
 
     @Test

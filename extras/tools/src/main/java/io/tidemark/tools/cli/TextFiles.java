@@ -1,5 +1,8 @@
 package io.tidemark.tools.cli;
 
+import picocli.CommandLine.TypeConversionException;
+import io.tidemark.text.LogText;
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
@@ -10,6 +13,15 @@ import org.jspecify.annotations.Nullable;
 /** Reads the text files that options name. */
 public final class TextFiles {
     private TextFiles() {}
+
+    /** Converts the value of an option. A shell does not expand the tilde in {@code --data=~/x}. */
+    public static Path path(String text) {
+        try {
+            return TypedPath.parse(text);
+        } catch (IllegalArgumentException invalid) {
+            throw new TypeConversionException("'" + LogText.escape(text) + "' must be " + invalid.getMessage());
+        }
+    }
 
     /** Returns the properties in the file, or none if the option was not given. */
     public static Properties properties(@Nullable Path file, String option) {

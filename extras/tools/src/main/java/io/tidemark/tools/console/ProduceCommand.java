@@ -63,7 +63,7 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
             description = "The compression codec (default: none).")
     private @Nullable Compression compression;
 
-    @Option(names = "--keep-cr", description = "Keep the CR of a line that ends with CRLF.")
+    @Option(names = "--keep-cr", description = "Keep the CR of a line that ends with CRLF, and do not convert UTF-16.")
     private boolean keepCr;
 
     @Option(
@@ -95,12 +95,12 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
         RecordHeaders each = headers();
         byte[] separator = keySeparator == null ? null : typedBytes("--key-separator", keySeparator);
         ProducerConfig config = config();
-        ByteLines lines = new ByteLines(terminal().in(), keepCr);
         Outcomes outcomes = new Outcomes();
         long sent = 0;
         long blankLines = 0;
         try (Client client = cluster.connect();
                 Producer producer = client.producer(config)) {
+            ByteLines lines = new ByteLines(keepCr ? terminal().in() : Utf16Input.ifMarked(terminal().in()), keepCr);
             try {
                 for (byte[] line = lines.next(); line != null && outcomes.failure.get() == null; line = lines.next()) {
                     byte[] content = sent + blankLines == 0 ? firstLine(line) : line;
@@ -172,7 +172,7 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
     private void warnOfUtf16(byte[] firstLine) {
         if (firstLine.length >= 2 && HexFormat.of().formatHex(firstLine, 0, 2).matches("fffe|feff")) {
             err().println("warning: the input looks like UTF-16, but is split at each byte 0x0A and sent"
-                    + " unchanged; convert text with 'iconv -f UTF-16 -t UTF-8'");
+                    + " unchanged; omit --keep-cr to convert it");
         }
     }
 
