@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.transport.PortProbe;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.broker.internal.FlushAgent;
@@ -22,6 +21,7 @@ import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.IdleYield;
 import io.tidemark.transport.InboundLimits;
+import io.tidemark.transport.PortProbe;
 import io.tidemark.transport.TransportException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -426,7 +426,8 @@ final class BrokerLifecycle {
 
     private void awaitStarted(ConductorAgent started, long deadlineNs) {
         Future<?> registered = started.started().toCompletableFuture();
-        if (PortProbe.fitsIn(config.startTimeout()) && config.coordinationSecurity().tls().isEmpty()) {
+        if (PortProbe.fitsIn(config.startTimeout())
+                && config.coordinationSecurity().tls().isEmpty()) {
             probeIfLate(registered);
         }
         await(
@@ -445,7 +446,7 @@ final class BrokerLifecycle {
                 throw failed;
             }
             PortProbe.wrongCoordinationPorts(config.coordination()).ifPresent(problem -> {
-                throw new BrokerStartException(problem + ": brokerId=" + config.brokerId(), failed.getCause());
+                throw new BrokerStartException(problem + ": brokerId=" + config.brokerId(), failed);
             });
         }
     }

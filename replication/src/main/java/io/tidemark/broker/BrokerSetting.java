@@ -6,9 +6,9 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
-import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.security.SecurityConfig;
@@ -50,7 +50,8 @@ record BrokerSetting<T>(
     private static final List<BrokerSetting<?>> ALL = new ArrayList<>();
 
     static final BrokerSetting<Integer> BROKER_ID = integer("brokerId", "broker.id", -1, 0, Integer.MAX_VALUE);
-    static final BrokerSetting<Path> DATA_DIRECTORY = of("dataDirectory", "data.directory", Path.of(""), TypedPath::parse);
+    static final BrokerSetting<Path> DATA_DIRECTORY =
+            of("dataDirectory", "data.directory", Path.of(""), TypedPath::parse);
     static final BrokerSetting<String> COORDINATION = text("coordination", "coordination", "");
     static final BrokerSetting<CoordinationSecurity> COORDINATION_SECURITY =
             withoutKey("coordinationSecurity", CoordinationSecurity.none());

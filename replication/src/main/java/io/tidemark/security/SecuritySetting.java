@@ -1,8 +1,8 @@
 package io.tidemark.security;
 
-import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.security.internal.Scram;
 import io.tidemark.text.Unit;
 import java.nio.file.Path;

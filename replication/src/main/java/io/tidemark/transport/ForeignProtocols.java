@@ -33,7 +33,8 @@ final class ForeignProtocols {
                     .getBytes(StandardCharsets.US_ASCII);
             out.copy(new UnsafeBuffer(reply), 0, reply.length);
             out.flush();
-            throw new WireFormatException("the peer sent an HTTP request; the status page is at http.listen");
+            throw new WireFormatException(
+                    "frame length out of range, because the peer sent HTTP; the status page is at http.listen");
         }
     }
 }

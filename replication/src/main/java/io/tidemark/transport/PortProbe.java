@@ -2,10 +2,6 @@ package io.tidemark.transport;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Future;
 import io.tidemark.text.LogText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -18,6 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -94,8 +94,7 @@ public final class PortProbe {
         }
         final Service expected = parts.group(1).equalsIgnoreCase("zk") ? Service.ZOOKEEPER : Service.ETCD;
         return wrongPorts(List.of(parts.group(2).split(",", -1)), expected)
-                .map(found ->
-                        found + "; the coordination URI needs the client port of " + expected.description);
+                .map(found -> found + "; the coordination URI needs the client port of " + expected.description);
     }
 
     private static Optional<String> wrongPorts(List<String> addresses, Service expected) {

@@ -32,7 +32,8 @@ final class TlsErrors {
             // Netty's message may quote the bytes.
             return isEstablished || !isOutbound
                     ? new TransportException("received a malformed TLS record", null)
-                    : new AuthenticationFailure("the broker does not use TLS; set its ssl.keystore.location, or check the port");
+                    : new AuthenticationFailure(
+                            "the broker does not use TLS; set its ssl.keystore.location, or check the port");
         }
         final Throwable root = causes(failure).reduce(failure, (outer, inner) -> inner);
         final String detail = LogText.escape(root.getMessage() == null ? root : root.getMessage());

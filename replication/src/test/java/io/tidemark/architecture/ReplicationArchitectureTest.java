@@ -9,7 +9,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import io.tidemark.coordination.spi.TypedPath;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -22,6 +21,7 @@ import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.TypedText;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -130,7 +130,7 @@ class ReplicationArchitectureTest {
                             TlsMaterial.class,
                             TlsStore.class,
                             TypedPath.class,
- TypedText.class))));
+                            TypedText.class))));
 
     @ArchTest
     static final ArchRule NETTY_IS_NAMED_BY_THE_TRANSPORT_ONLY = noClasses()

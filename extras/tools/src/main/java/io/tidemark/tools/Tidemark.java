@@ -1,7 +1,5 @@
 package io.tidemark.tools;
 
-import io.tidemark.tools.cli.TextFiles;
-import java.nio.file.Path;
 import io.tidemark.client.Acks;
 import io.tidemark.tools.admin.ClusterCommand;
 import io.tidemark.tools.admin.TopicCommand;
@@ -10,6 +8,7 @@ import io.tidemark.tools.cli.Errors;
 import io.tidemark.tools.cli.Examples;
 import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.cli.Subcommand;
+import io.tidemark.tools.cli.TextFiles;
 import io.tidemark.tools.cli.VersionText;
 import io.tidemark.tools.cluster.ZooKeeperCommand;
 import io.tidemark.tools.console.ConsumeCommand;
@@ -25,6 +24,7 @@ import io.tidemark.tools.system.Terminal;
 import io.tidemark.tools.user.UserCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.Security;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.Properties;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
@@ -25,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -142,8 +142,15 @@ final class TypedInputTest {
 
     @Test
     void shouldRejectShellSyntaxInEveryPath() {
-        for (String key : List.of("data.directory", "log.dirs", "coordination.next.file", "coordination.tls.trust.file",
-                "ssl.keystore.location", "sasl.credentials.file", "authorizer.rules.file", "sasl.password.file")) {
+        for (String key : List.of(
+                "data.directory",
+                "log.dirs",
+                "coordination.next.file",
+                "coordination.tls.trust.file",
+                "ssl.keystore.location",
+                "sasl.credentials.file",
+                "authorizer.rules.file",
+                "sasl.password.file")) {
             Properties properties = new Properties();
             properties.setProperty(key, "/a # fast");
             String message = assertThrows(IllegalArgumentException.class, () -> BrokerConfig.from(properties))

@@ -1,6 +1,5 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.transport.PortProbe;
 import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.agent.Deadlines;
@@ -21,6 +20,7 @@ import io.tidemark.metadata.StoreKeys;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.security.SecurityProtocol;
 import io.tidemark.text.LogText;
+import io.tidemark.transport.PortProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,8 +82,12 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
         final Optional<Entry> clusterId;
         final Optional<StoreMarker> marker;
         try (Coordination coordination = Coordinations.open(uri, times)) {
-            final var listing = coordination.list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE).toCompletableFuture();
-            if (PortProbe.fitsIn(timeout) && config.coordinationSecurity().tls().isEmpty() && PortProbe.isLate(listing)) {
+            final var listing = coordination
+                    .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
+                    .toCompletableFuture();
+            if (PortProbe.fitsIn(timeout)
+                    && config.coordinationSecurity().tls().isEmpty()
+                    && PortProbe.isLate(listing)) {
                 PortProbe.wrongCoordinationPorts(uri).ifPresent(problem -> {
                     throw new BrokersUnreachableException(problem + "; give brokers as HOST:PORT (--brokers)");
                 });

@@ -1,7 +1,5 @@
 package io.tidemark.client.internal;
 
-import java.util.concurrent.Future;
-import io.tidemark.transport.PortProbe;
 import io.tidemark.client.Admin;
 import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.BrokersUnreachableException;
@@ -25,6 +23,7 @@ import io.tidemark.client.internal.producer.HostMemory;
 import io.tidemark.client.internal.producer.Producers;
 import io.tidemark.metrics.Metric;
 import io.tidemark.transport.LoginTransport;
+import io.tidemark.transport.PortProbe;
 import io.tidemark.transport.TransportFactory;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +31,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.agrona.concurrent.SystemEpochClock;
@@ -146,8 +146,10 @@ public final class TidemarkClient implements Client {
     /** Ends the wait early if every address belongs to another service. */
     private static void probeIfLate(ClientAgent agent, Future<?> reply, List<HostPort> addresses) {
         // After a handshake the port is right, and the broker is only slow.
-        if (PortProbe.isLate(reply) && agent.inspect(() -> agent.cluster().clusterId().isEmpty())) {
-            PortProbe.wrongBrokerPorts(addresses.stream().map(HostPort::toString).toList())
+        if (PortProbe.isLate(reply)
+                && agent.inspect(() -> agent.cluster().clusterId().isEmpty())) {
+            PortProbe.wrongBrokerPorts(
+                            addresses.stream().map(HostPort::toString).toList())
                     .ifPresent(problem -> {
                         throw new BrokersUnreachableException(problem);
                     });

@@ -1,14 +1,14 @@
 package io.tidemark.tools.cli;
 
-import picocli.CommandLine.TypeConversionException;
-import io.tidemark.text.LogText;
 import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.text.LogText;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
 import java.nio.file.Path;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.TypeConversionException;
 
 /** Reads the text files that options name. */
 public final class TextFiles {

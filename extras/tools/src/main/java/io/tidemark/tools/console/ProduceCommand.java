@@ -100,7 +100,8 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
         long blankLines = 0;
         try (Client client = cluster.connect();
                 Producer producer = client.producer(config)) {
-            ByteLines lines = new ByteLines(keepCr ? terminal().in() : Utf16Input.ifMarked(terminal().in()), keepCr);
+            ByteLines lines = new ByteLines(
+                    keepCr ? terminal().in() : Utf16Input.ifMarked(terminal().in()), keepCr);
             try {
                 for (byte[] line = lines.next(); line != null && outcomes.failure.get() == null; line = lines.next()) {
                     byte[] content = sent + blankLines == 0 ? firstLine(line) : line;

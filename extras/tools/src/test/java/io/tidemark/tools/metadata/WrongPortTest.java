@@ -78,7 +78,8 @@ final class WrongPortTest {
     @Test
     void shouldTellABrowserWhereTheStatusPageIs() throws IOException {
         for (String address : List.of(broker.address(), broker.kafkaAddress().orElseThrow())) {
-            var http = (HttpURLConnection) URI.create("http://" + address).toURL().openConnection();
+            var http =
+                    (HttpURLConnection) URI.create("http://" + address).toURL().openConnection();
 
             assertEquals(400, http.getResponseCode());
             assertTrue(new String(http.getErrorStream().readAllBytes(), UTF_8).contains("http.listen"));
@@ -88,7 +89,8 @@ final class WrongPortTest {
     private static CompletableFuture<Void> fails(String expected, Executable action) {
         return CompletableFuture.runAsync(
                 () -> {
-                    String message = assertThrows(RuntimeException.class, action).getMessage();
+                    String message =
+                            assertThrows(RuntimeException.class, action).getMessage();
                     assertTrue(message.contains("wrong port: ") && message.contains(expected), message);
                 },
                 task -> new Thread(task).start());
