@@ -27,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.Security;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -78,7 +79,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
 
     public static void main(String[] args) {
         if (System.getProperty(LOG_LEVEL) == null) {
-            System.setProperty(LOG_LEVEL, args.length > 0 && args[0].equals("broker") ? "INFO" : "WARN");
+            System.setProperty(LOG_LEVEL, logLevel(List.of(args)));
         }
         // gRPC logs its choice of socket type at INFO, bypassing logback.
         GRPC.setLevel(Level.WARNING);
@@ -96,6 +97,15 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         if (isDefault) {
             Security.setProperty(securityProperty, chosen == null ? NAME_CACHE_SECONDS : chosen);
         }
+    }
+
+    /** The demo causes faults on purpose, and the warnings about them would hide its own lines. */
+    private static String logLevel(List<String> args) {
+        return switch (args.isEmpty() ? "" : args.get(0)) {
+            case "broker" -> "INFO";
+            case "demo" -> args.contains("--debug") ? "WARN" : "ERROR";
+            default -> "WARN";
+        };
     }
 
     /** Runs a command and returns its exit code. */
