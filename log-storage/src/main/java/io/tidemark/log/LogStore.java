@@ -223,6 +223,15 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
+     * Returns how the disk treats names. Opening a log fails if the disk cannot store its name beside the others.
+     *
+     * @return what was found when the store was opened
+     */
+    public FileNames fileNames() {
+        return directories.fileNames();
+    }
+
+    /**
      * Returns whether the previous shutdown was clean.
      *
      * @return false for a new directory

@@ -7,6 +7,7 @@ import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.image.Endpoint;
+import io.tidemark.log.FileNames;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +65,8 @@ public record ConductorContext(
             TopicDefaults topicDefaults,
             boolean isDeletionAllowed,
             boolean outlivesSessions,
-            long partitionMemoryBytes) {
+            long partitionMemoryBytes,
+            FileNames fileNames) {
         BrokerProfile profile(int port, int lanes, @Nullable Endpoint kafka) {
             return new BrokerProfile(
                     brokerId,
@@ -77,7 +79,8 @@ public record ConductorContext(
                     sessionTtl,
                     outlivesSessions,
                     kafka,
-                    partitionMemoryBytes);
+                    partitionMemoryBytes,
+                    fileNames);
         }
     }
 }

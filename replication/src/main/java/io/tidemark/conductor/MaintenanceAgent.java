@@ -243,6 +243,11 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
+    public boolean ignoresCase() {
+        return store.fileNames().ignoresCase();
+    }
+
+    @Override
     public CompletionStage<Map<TopicPartition, UUID>> directories() {
         return run(() -> {
             Map<TopicPartition, UUID> found = new HashMap<>();

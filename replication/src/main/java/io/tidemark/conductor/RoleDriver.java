@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -59,6 +60,11 @@ final class RoleDriver {
 
         /** Deletes a log, open or not, and returns whether it existed. */
         CompletionStage<Boolean> delete(TopicPartition topicPartition, UUID topicId);
+
+        /** Returns whether logs whose names differ in case only have the same directory. */
+        default boolean ignoresCase() {
+            return false;
+        }
     }
 
     /** Receives failures. A failed open is retried with backoff, a failed delete at the next start. */
@@ -80,6 +86,8 @@ final class RoleDriver {
     private final Map<TopicPartition, Slot> holders = new HashMap<>();
     /** The replicas that wait for a directory name to become free. */
     private final Map<TopicPartition, Slot> waiting = new HashMap<>();
+    /** On a case-insensitive disk, the directories that are being deleted, by any spelling of their names. */
+    private final Map<String, TopicPartition> leaving = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
     private final Set<PartitionId> broken = new LinkedHashSet<>();
 
@@ -315,6 +323,9 @@ final class RoleDriver {
         broken.remove(slot.partition.id());
         waiting.remove(slot.topicPartition(), slot);
         slot.isRemoved = true;
+        if (logs.ignoresCase() && holders.get(slot.topicPartition()) == slot) {
+            leaving.put(slot.topicPartition().toString(), slot.topicPartition());
+        }
         observer.notLeading(slot.partition.id());
         if (holders.get(slot.topicPartition()) == slot && !slot.isOpening) {
             release(slot);
@@ -335,6 +346,11 @@ final class RoleDriver {
 
     private void open(Slot slot) {
         TopicPartition name = slot.topicPartition();
+        TopicPartition other = leaving.getOrDefault(name.toString(), name);
+        if (!other.equals(name) && holders.get(name) != slot) {
+            waiting.put(other, slot);
+            return;
+        }
         Slot holder = holders.putIfAbsent(name, slot);
         if (holder != null && holder != slot) {
             waiting.put(name, slot);
@@ -391,6 +407,7 @@ final class RoleDriver {
 
     private void left(TopicPartition name) {
         holders.remove(name);
+        leaving.remove(name.toString(), name);
         Slot next = waiting.remove(name);
         if (next != null && next.isWanted && !next.isRemoved) {
             open(next);

@@ -67,6 +67,7 @@ public final class ControllerCore {
     /** Publishes and evaluates every partition. The image must have been read after the election was won. */
     public void start(ClusterImage image) {
         brokers = image.brokers();
+        topics.onBrokers(brokers);
         image.topics().forEach(topics::known);
         image.forEachPartition((id, state) -> partitions.put(id, new Slot(id, state)));
         for (Slot slot : partitions.values()) {
@@ -81,6 +82,7 @@ public final class ControllerCore {
             return;
         }
         brokers = new TreeMap<>(registered);
+        topics.onBrokers(brokers);
         partitions.values().forEach(this::decide);
     }
 
@@ -138,7 +140,8 @@ public final class ControllerCore {
         }
         Optional<String> rejection = GroupsTopicPolicy.rejection(request, topics)
                 .or(() -> drained.rejection(request, topics, brokers))
-                .or(() -> topics.memoryRejection(request, brokers));
+                .or(() -> topics.memoryRejection(request, brokers))
+                .or(() -> topics.diskRejection(request, brokers));
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
         } else if (request instanceof CreateGroupsTopic create) {

@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,8 @@ final class TopicRequestHandler {
     private final Map<Long, TopicState> deletions = new HashMap<>();
     /** Topics deleted in this term. Late updates for them are ignored. */
     private final DeletedTopics deleted = new DeletedTopics();
+
+    private final DiskNames disks = new DiskNames();
     /** Changes that no client asked for have negative ids. */
     private long lastOwnRequestId;
 
@@ -71,6 +74,10 @@ final class TopicRequestHandler {
         }
     }
 
+    void onBrokers(Map<Integer, BrokerRegistration> registered) {
+        disks.update(registered.values());
+    }
+
     @Nullable
     TopicState find(String name) {
         return topics.get(name);
@@ -91,8 +98,15 @@ final class TopicRequestHandler {
             out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(request.name())));
             return;
         }
+        if (disks.collision(request.name(), deletions.values().stream().map(TopicState::name))
+                .isPresent()) {
+            // The name is free once that deletion is done.
+            out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(request.name())));
+            return;
+        }
         List<BrokerRegistration> running = running(brokers);
         Optional<AdminResult> rejection = TopicCreation.mistake(request)
+                .or(() -> nameRejection(request.name()))
                 .or(() -> TopicCreation.versionRejection(
                         request.name(), request.config().toMap(), brokerWide, running))
                 .<AdminResult>map(AdminResult.Rejected::new)
@@ -107,6 +121,12 @@ final class TopicRequestHandler {
                 ? place(request.placement(), 0, topic.partitions(), topic.replicationFactor(), running)
                 : request.assignment();
         beginIfItFits(requestId, topic, 0, assignment, brokers);
+    }
+
+    /** Also counts the topics that are being stored. */
+    private Optional<String> nameRejection(String name) {
+        return disks.rejection(
+                name, Stream.concat(topics.keySet().stream(), changing.stream().sorted()));
     }
 
     private static AdminResult lacksBrokers(String message) {
@@ -126,7 +146,11 @@ final class TopicRequestHandler {
             out.reply(requestId, new AdminResult.Busy("no broker is running"));
         } else {
             TopicState topic = GroupsTopicPolicy.topic(
-                    name -> topics.containsKey(name) || changing.contains(name), random.nextLong(), request.minIsr());
+                    name -> topics.containsKey(name)
+                            || changing.contains(name)
+                            || nameRejection(name).isPresent(),
+                    random.nextLong(),
+                    request.minIsr());
             int replicas = TopicCreation.initialReplicas(running.size());
             begin(requestId, topic, 0, ReplicaPlacement.spread(running, topic.partitions(), replicas, random), brokers);
         }
@@ -205,6 +229,37 @@ final class TopicRequestHandler {
             }
         }
         return memory.rejection(receivers.values());
+    }
+
+    /** Rejects a reassignment to a disk that cannot store the name, which was accepted before that broker joined. */
+    Optional<String> diskRejection(ControllerRequest request, Map<Integer, BrokerRegistration> brokers) {
+        if (!(request instanceof PartitionChanges changes) || changes.kind() != PartitionChanges.Kind.REASSIGN) {
+            return Optional.empty();
+        }
+        return changes.targets().stream()
+                .flatMap(target -> target.brokers().stream()
+                        .map(brokers::get)
+                        .filter(broker -> broker != null && broker.fileNames().ignoresCase())
+                        .filter(broker ->
+                                !statesOf(target).stream().allMatch(state -> state.isReplica(broker.broker())))
+                        .flatMap(broker ->
+                                DiskNames.rejection(target.topic(), broker, namesOn(broker.broker(), target, changes))
+                                        .stream()))
+                .findFirst();
+    }
+
+    /** Returns the topics named like the target, ignoring case, that have or get that partition on the broker. */
+    private Stream<String> namesOn(int broker, PartitionChanges.Target target, PartitionChanges changes) {
+        Stream<String> present = topics.keySet().stream()
+                .filter(target.topic()::equalsIgnoreCase)
+                .filter(name -> statesOf(new PartitionChanges.Target(name, target.partition(), List.of())).stream()
+                        .anyMatch(state -> state.isReplica(broker)));
+        Stream<String> requested = changes.targets().stream()
+                .filter(other -> other.brokers().contains(broker)
+                        && (other.partition() == target.partition()
+                                || Math.min(other.partition(), target.partition()) == PartitionChanges.ALL_PARTITIONS))
+                .map(PartitionChanges.Target::topic);
+        return Stream.concat(present, requested);
     }
 
     List<PartitionState> statesOf(PartitionChanges.Target target) {

@@ -1,5 +1,6 @@
 package io.tidemark.image;
 
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.wire.PartitionLanes;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param copiedAt the first incarnation after the directory was last restored from a copy, which may lack the latest
  *     writes, fsynced or not; 0 if it never was
  * @param partitionMemoryBytes the heap that the broker has for partitions, or 0 if it states no limit
+ * @param fileNames how the disk of the data directory treats names
  */
 public record BrokerRegistration(
         int broker,
@@ -33,7 +35,8 @@ public record BrokerRegistration(
         int schemaVersion,
         @Nullable Endpoint kafka,
         long copiedAt,
-        long partitionMemoryBytes) {
+        long partitionMemoryBytes,
+        FileNames fileNames) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -82,7 +85,8 @@ public record BrokerRegistration(
                 schemaVersion,
                 kafka,
                 copiedAt,
-                partitionMemoryBytes);
+                partitionMemoryBytes,
+                fileNames);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

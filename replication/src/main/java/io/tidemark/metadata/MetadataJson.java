@@ -9,6 +9,7 @@ import io.tidemark.image.GrowthScope;
 import io.tidemark.image.Tombstone;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -59,6 +60,9 @@ public final class MetadataJson {
             if (registration.partitionMemoryBytes() > 0) {
                 json.writeNumberField("partitionMemoryBytes", registration.partitionMemoryBytes());
             }
+            if (registration.fileNames() != FileNames.CASE_SENSITIVE) {
+                json.writeStringField("fileNames", registration.fileNames().name());
+            }
             Endpoint kafka = registration.kafka();
             if (kafka != null) {
                 json.writeStringField("kafkaHost", kafka.host());
@@ -83,7 +87,8 @@ public final class MetadataJson {
                 fields.has("schemaVersion") ? fields.intField("schemaVersion") : 0,
                 fields.has("kafkaPort") ? new Endpoint(fields.text("kafkaHost"), fields.intField("kafkaPort")) : null,
                 fields.has("copiedAt") ? fields.longField("copiedAt") : 0,
-                fields.has("partitionMemoryBytes") ? fields.longField("partitionMemoryBytes") : 0));
+                fields.has("partitionMemoryBytes") ? fields.longField("partitionMemoryBytes") : 0,
+                fields.has("fileNames") ? fields.constant("fileNames", FileNames.class) : FileNames.CASE_SENSITIVE));
     }
 
     public static byte[] encode(TopicState topic) {

@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.log.FileNames;
 import io.tidemark.log.TopicPartition;
 import java.io.ByteArrayOutputStream;
 import java.util.Calendar;
@@ -36,22 +37,23 @@ import java.util.random.RandomGeneratorFactory;
         importOptions = ImportOption.DoNotIncludeTests.class)
 class PurePackagesTest {
     private static final DescribedPredicate<JavaClass> DATA = resideInAnyPackage(
-            "java.lang",
-            "java.lang.annotation",
-            "java.lang.invoke",
-            "java.lang.runtime",
-            "java.math",
-            "java.util",
-            "java.util.function",
-            "java.util.random",
-            "java.util.regex",
-            "java.util.stream",
-            "org.agrona.collections",
-            "org.jspecify.annotations",
-            "io.tidemark.partition..",
-            "io.tidemark.controller..",
-            "io.tidemark.image..",
-            "io.tidemark.text..");
+                    "java.lang",
+                    "java.lang.annotation",
+                    "java.lang.invoke",
+                    "java.lang.runtime",
+                    "java.math",
+                    "java.util",
+                    "java.util.function",
+                    "java.util.random",
+                    "java.util.regex",
+                    "java.util.stream",
+                    "org.agrona.collections",
+                    "org.jspecify.annotations",
+                    "io.tidemark.partition..",
+                    "io.tidemark.controller..",
+                    "io.tidemark.image..",
+                    "io.tidemark.text..")
+            .or(belongToAnyOf(FileNames.class));
 
     @ArchTest
     static final ArchRule DECISIONS_DEPEND_ON_DATA_ONLY = classes()

@@ -17,6 +17,7 @@ import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Session;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
@@ -227,7 +228,8 @@ class IsrProposalsTest implements IsrProposals.Events {
                 Schema.VERSION,
                 null,
                 0,
-                0);
+                0,
+                FileNames.CASE_SENSITIVE);
         cluster.put(MetadataKeys.brokerId(3), new String(MetadataJson.encode(leaving), StandardCharsets.UTF_8));
         view.brokers(Records.known(new KnownBroker(
                 leaving, cluster.entry(MetadataKeys.brokerId(3)).orElseThrow().version())));

@@ -8,6 +8,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -94,7 +95,21 @@ class ClusterImageTest {
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new BrokerRegistration(
-                        1, 1, 1, 1, "h", 0, 1, "", "s", BrokerRegistration.Status.RUNNING, Schema.VERSION, null, 0, 0));
+                        1,
+                        1,
+                        1,
+                        1,
+                        "h",
+                        0,
+                        1,
+                        "",
+                        "s",
+                        BrokerRegistration.Status.RUNNING,
+                        Schema.VERSION,
+                        null,
+                        0,
+                        0,
+                        FileNames.CASE_SENSITIVE));
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new TopicState("t", new UUID(1, 2), 0, 1, 1, Durability.REPLICATED));

@@ -1,6 +1,7 @@
 package io.tidemark.controller;
 
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -33,7 +34,8 @@ final class Fixtures {
                 Schema.VERSION,
                 null,
                 0,
-                0);
+                0,
+                FileNames.CASE_SENSITIVE);
     }
 
     static BrokerRegistration inRack(int id, String rack) {
@@ -51,7 +53,8 @@ final class Fixtures {
                 Schema.VERSION,
                 null,
                 0,
-                0);
+                0,
+                FileNames.CASE_SENSITIVE);
     }
 
     static BrokerRegistration leaving(BrokerRegistration broker) {
@@ -69,7 +72,8 @@ final class Fixtures {
                 Schema.VERSION,
                 null,
                 0,
-                0);
+                0,
+                FileNames.CASE_SENSITIVE);
     }
 
     static Map<Integer, BrokerRegistration> brokers(BrokerRegistration... registrations) {

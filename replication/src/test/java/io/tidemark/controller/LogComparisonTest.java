@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.LogEnd;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -107,7 +108,8 @@ final class LogComparisonTest {
                 1,
                 null,
                 copiedAt,
-                0);
+                0,
+                FileNames.CASE_SENSITIVE);
     }
 
     private LogComparison compare(PartitionState state, BrokerRegistration... registered) {

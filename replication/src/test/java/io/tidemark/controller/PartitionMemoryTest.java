@@ -9,6 +9,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.VersionedState;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.StateVersion;
 import io.tidemark.wire.Schema;
@@ -32,7 +33,21 @@ class PartitionMemoryTest {
     @BeforeEach
     void start() {
         BrokerRegistration limited = new BrokerRegistration(
-                1, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, Schema.VERSION, null, 0, LIMIT);
+                1,
+                1,
+                1,
+                1,
+                "h",
+                1,
+                1,
+                "",
+                "s",
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION,
+                null,
+                0,
+                LIMIT,
+                FileNames.CASE_SENSITIVE);
         core.start(ClusterImage.empty("c").toBuilder()
                 .brokers(Map.of(1, limited, 2, Fixtures.broker(2, 1, 1)))
                 .build());

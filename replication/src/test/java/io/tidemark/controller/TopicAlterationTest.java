@@ -8,6 +8,7 @@ import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -199,7 +200,21 @@ class TopicAlterationTest {
     void shouldRejectSettingsThatARunningBrokerDoesNotKnow() {
         ControllerCore core = started(TOPIC);
         BrokerRegistration old = new BrokerRegistration(
-                4, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, 0, null, 0, 0);
+                4,
+                1,
+                1,
+                1,
+                "h",
+                1,
+                1,
+                "",
+                "s",
+                BrokerRegistration.Status.RUNNING,
+                0,
+                null,
+                0,
+                0,
+                FileNames.CASE_SENSITIVE);
         core.onBrokers(Map.of(1, Fixtures.broker(1, 1, 1), 4, old));
         AlterTopic compact = set("cleanup.policy", "compact");
         TopicConfig config = new TopicConfig(compact.changes());
@@ -219,7 +234,21 @@ class TopicAlterationTest {
         var settings = new ControllerSettings(false, 10, 1, 1, Map.of("message.timestamp.type", "CreateTime"));
         ControllerCore core = new ControllerCore(7, settings, new Random(1), out, true);
         BrokerRegistration old = new BrokerRegistration(
-                4, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, 1, null, 0, 0);
+                4,
+                1,
+                1,
+                1,
+                "h",
+                1,
+                1,
+                "",
+                "s",
+                BrokerRegistration.Status.RUNNING,
+                1,
+                null,
+                0,
+                0,
+                FileNames.CASE_SENSITIVE);
         core.start(ClusterImage.empty("c").toBuilder()
                 .brokers(Map.of(4, old))
                 .topic(TOPIC)

@@ -8,6 +8,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.GrowthScope;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -70,7 +71,8 @@ class MetadataJsonTest {
                         Schema.VERSION,
                         null,
                         0,
-                        0))));
+                        0,
+                        FileNames.CASE_SENSITIVE))));
         assertEquals(
                 "{\"name\":\"t\",\"topicId\":\"00000000-0000-0001-0000-000000000002\",\"partitions\":3,"
                         + "\"replicationFactor\":2,\"minIsr\":1,\"durability\":\"FSYNCED\",\"revision\":0}",
@@ -215,7 +217,8 @@ class MetadataJsonTest {
                 Schema.VERSION,
                 null,
                 0,
-                0);
+                0,
+                FileNames.CASE_SENSITIVE);
         TopicState topic = new TopicState(valid, new UUID(incarnation, port), port, port, port, Durability.REPLICATED);
         Replica controller = new Replica(port, incarnation);
 

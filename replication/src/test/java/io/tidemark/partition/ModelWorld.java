@@ -3,6 +3,7 @@ package io.tidemark.partition;
 import io.tidemark.conductor.IsrWrites;
 import io.tidemark.conductor.controller.ControllerWrites;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.pipeline.PartitionRole;
 import io.tidemark.wire.Schema;
 import java.util.ArrayList;
@@ -224,7 +225,8 @@ final class ModelWorld {
                         Schema.VERSION,
                         null,
                         0,
-                        0));
+                        0,
+                        FileNames.CASE_SENSITIVE));
         nodes.forEach(other -> other.knowsBrokers = false);
     }
 

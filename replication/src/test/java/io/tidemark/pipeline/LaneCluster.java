@@ -1,6 +1,7 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.TopicPartition;
@@ -69,7 +70,8 @@ final class LaneCluster implements AutoCloseable {
                         Schema.VERSION,
                         null,
                         0,
-                        0));
+                        0,
+                        FileNames.CASE_SENSITIVE));
             }
         }
         for (LaneNode node : nodes) {

@@ -8,6 +8,7 @@ import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.log.FileNames;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.Durability;
@@ -168,7 +169,8 @@ class ParkedFetchRaceTest {
                     Schema.VERSION,
                     null,
                     0,
-                    0);
+                    0,
+                    FileNames.CASE_SENSITIVE);
         }
 
         private void begin(List<BrokerRegistration> brokers, PartitionState state) {

@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import io.tidemark.conductor.AdminCommands;
 import io.tidemark.controller.CreateTopic;
+import io.tidemark.controller.DiskNames;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.TopicConfig;
@@ -14,6 +15,7 @@ import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -59,14 +61,15 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
         AdminExchange admin = new AdminExchange(broker, call, request.timeoutMs());
         CreateTopicsResponseData response = new CreateTopicsResponseData();
         Map<String, TopicState> created = new HashMap<>();
+        Set<String> requested = new HashSet<>();
         AdminExchange.forEach(
                 request.topics(),
                 CreatableTopic::name,
                 (topic, done) -> {
                     Consumer<AdminOutcome> end =
                             request.validateOnly() ? done : outcome -> reportIfRejected(admin, topic, outcome, done);
-                    AdminOutcome started =
-                            AdminOutcome.ofChecks(() -> create(admin, topic, request.validateOnly(), created, end));
+                    AdminOutcome started = AdminOutcome.ofChecks(
+                            () -> create(admin, topic, request.validateOnly(), created, requested, end));
                     if (!started.isOk()) {
                         end.accept(started);
                     }
@@ -84,6 +87,7 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
             CreatableTopic topic,
             boolean validateOnly,
             Map<String, TopicState> created,
+            Set<String> requested,
             Consumer<AdminOutcome> done) {
         admin.requireOnTopic(Right.ADMIN, topic.name());
         if (created.size() >= TOPICS_MAX) {
@@ -93,7 +97,9 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
         AdminCommand command =
                 admin.command(AdminOperation.CREATE_TOPIC, topic.name(), settings(topic), assignment(topic));
         CreateTopic parsed = parse(command);
-        Runnable checks = () -> checkAgainstCluster(parsed, admin.runningBrokers());
+        requested.add(topic.name());
+        Runnable checks =
+                () -> checkAgainstCluster(parsed, admin.runningBrokers(), validateOnly ? created.keySet() : requested);
         BooleanSupplier lacksBrokers = () ->
                 TopicCreation.missingBrokers(parsed, admin.runningBrokers()).isPresent();
         Function<UUID, TopicState> expected =
@@ -185,7 +191,8 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
         }
     }
 
-    private void checkAgainstCluster(CreateTopic topic, List<BrokerRegistration> running) {
+    /** {@code others} are the request's topics, which the image may lack. */
+    private void checkAgainstCluster(CreateTopic topic, List<BrokerRegistration> running, Set<String> others) {
         if (broker.image().topic(topic.name()).isPresent()) {
             throw new Rejection(Errors.TOPIC_ALREADY_EXISTS, "topic exists: topic=" + topic.name());
         }
@@ -195,6 +202,9 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
                             ? Errors.INVALID_REPLICATION_FACTOR
                             : Errors.INVALID_REPLICA_ASSIGNMENT,
                     reason);
+        });
+        DiskNames.rejection(topic.name(), broker.image(), others).ifPresent(reason -> {
+            throw new Rejection(Errors.INVALID_TOPIC_EXCEPTION, reason);
         });
         configs.requireEnforced(topic.name(), topic.config().toMap(), running);
     }

@@ -1,5 +1,6 @@
 package io.tidemark.kafka;
 
+import io.tidemark.controller.DiskNames;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
@@ -130,7 +131,11 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
                 if (reply.code() == ErrorCode.AUTHORIZATION_FAILED) {
                     errorIfMissing.put(name, Errors.TOPIC_AUTHORIZATION_FAILED);
                 } else if (reply.code() == ErrorCode.INVALID_REQUEST) {
-                    errorIfMissing.put(name, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                    // A producer fails at once on an invalid topic, but waits for an unknown one.
+                    boolean isNameUnusable = DiskNames.rejection(name, broker.image(), errorIfMissing.keySet())
+                            .isPresent();
+                    errorIfMissing.put(
+                            name, isNameUnusable ? Errors.INVALID_TOPIC_EXCEPTION : Errors.UNKNOWN_TOPIC_OR_PARTITION);
                     broker.report(
                             ConnectionProblem.AUTO_CREATION_FAILED,
                             "topic=" + name + ", cause=" + LogText.escape(reply.message()));

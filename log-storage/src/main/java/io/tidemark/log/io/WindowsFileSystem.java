@@ -21,7 +21,6 @@ import java.util.regex.Pattern;
  * as virus scanners, to close a file. Thread-safe.
  */
 public final class WindowsFileSystem implements FileSystem {
-    private static final Pattern DEVICE = Pattern.compile("(?i)(con|prn|aux|nul|com[0-9]|lpt[0-9])(\\..*)?");
     private static final Pattern SYNC_FILE = Pattern.compile("\\.sync-[0-9a-f-]{36}\\.tmp");
     private static final int WAIT_MS = 2000;
     /** A reader is denied access for a moment while a file is replaced, and for good if it lacks the permission. */
@@ -45,11 +44,6 @@ public final class WindowsFileSystem implements FileSystem {
         return fileSystem.isWindows() && !(fileSystem instanceof WindowsFileSystem)
                 ? new WindowsFileSystem(fileSystem)
                 : fileSystem;
-    }
-
-    /** Returns whether Windows takes a file name, such as {@code aux.log-0}, for a device. */
-    public static boolean isDeviceName(String name) {
-        return DEVICE.matcher(name).matches();
     }
 
     @Override

@@ -1,11 +1,13 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.DiskFullException;
+import io.tidemark.log.FileNames;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoSpaceException;
@@ -19,24 +21,41 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Names, creates, renames and deletes the log directories of a data directory. Stateless. */
+/** Names, creates, renames and deletes the log directories of a data directory. Thread-safe. */
 public final class LogDirectories {
     private static final int NAME_LENGTH_MAX = 255;
     private static final Pattern MOVED = Pattern.compile("(.+)\\.[0-9a-f]{32}(?:-[a-z]+)+");
 
     private final FileSystem fileSystem;
     private final Path directory;
+    private final FileNames fileNames;
+    /** On a case-insensitive disk, the last known spelling of each name. It saves a listing for each log. */
+    private final Map<String, String> spellings = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
     public LogDirectories(FileSystem fileSystem, Path directory) {
         this.fileSystem = fileSystem;
         this.directory = directory;
+        if (fileSystem.isWindows()) {
+            fileNames = FileNames.WINDOWS;
+        } else {
+            // The store has created its lock file, in lower case.
+            fileNames = fileSystem.exists(directory.resolve(".LOCK"))
+                    ? FileNames.CASE_INSENSITIVE
+                    : FileNames.CASE_SENSITIVE;
+        }
+    }
+
+    public FileNames fileNames() {
+        return fileNames;
     }
 
     public Path directoryOf(TopicPartition partition) {
@@ -80,7 +99,8 @@ public final class LogDirectories {
     }
 
     public Optional<UUID> topicIdOf(TopicPartition partition) throws IOException {
-        return topicIdIn(directoryOf(partition));
+        final Path logDir = directoryOf(partition);
+        return fileNames.ignoresCase() && !isOwnName(logDir) ? Optional.empty() : topicIdIn(logDir);
     }
 
     /** Whether a power failure lost the topic id of a log created here. */
@@ -103,23 +123,58 @@ public final class LogDirectories {
      */
     void make(TopicPartition partition, UUID topicId) throws IOException {
         final Path logDir = directoryOf(partition);
-        requireOwnName(logDir);
-        if (!deleteUnfinished(partition) && fileSystem.isDirectory(logDir)) {
-            moveAside(partition, LogRemoval.STRAY);
+        if (fileNames.reserves(partition.topic())) {
+            throw new StorageException("Windows reserves the part of the name before the first dot for a device:"
+                    + " directory=" + logDir + "; choose another name for the topic");
         }
-        fileSystem.createDirectories(logDir);
+        makeEmpty(partition, logDir);
         try (FileHandle file = fileSystem.open(logDir.resolve(PartitionMetadata.FILE_NAME), OpenMode.CREATE)) {
             file.truncate(0);
             file.write(ByteBuffer.wrap(PartitionMetadata.encode(topicId).getBytes(StandardCharsets.UTF_8)), 0);
         }
     }
 
+    /** Synchronized, so that two names that differ in case only cannot both find the directory missing. */
+    private synchronized void makeEmpty(TopicPartition partition, Path logDir) throws IOException {
+        requireOwnName(logDir);
+        if (!deleteUnfinished(partition) && fileSystem.isDirectory(logDir)) {
+            moveAside(partition, LogRemoval.STRAY);
+        }
+        if (fileNames.ignoresCase()) {
+            spellings.put(partition.toString(), partition.toString());
+        }
+        fileSystem.createDirectories(logDir);
+    }
+
     /** Detects name collisions on case-insensitive file systems. */
     private void requireOwnName(Path logDir) throws IOException {
-        if (fileSystem.isDirectory(logDir) && !fileSystem.list(directory).contains(logDir)) {
-            throw new StorageException("log name collides with another log that differs in case only:" + " directory="
-                    + logDir + "; choose another name for the topic");
+        if (fileSystem.isDirectory(logDir) && !isListed(logDir)) {
+            throw new StorageException("log name collides with another log that differs in case only, and the disk is"
+                    + " case-insensitive: directory=" + logDir + ", existing=" + spellings.get(nameOf(logDir))
+                    + "; choose another name for the topic");
         }
+    }
+
+    /** Returns false if the path leads to the directory of a log whose name differs in case. */
+    private synchronized boolean isOwnName(Path logDir) throws IOException {
+        final String name = nameOf(logDir);
+        return name.equals(spellings.get(name)) || !fileSystem.isDirectory(logDir) || isListed(logDir);
+    }
+
+    /** Compares names as text, because paths ignore case on Windows. */
+    private boolean isListed(Path logDir) throws IOException {
+        boolean isListed = false;
+        spellings.clear();
+        for (final Path path : fileSystem.list(directory)) {
+            final String name = nameOf(path);
+            spellings.put(name, name);
+            isListed |= name.equals(nameOf(logDir));
+        }
+        return isListed;
+    }
+
+    private static String nameOf(Path path) {
+        return path.getFileName().toString();
     }
 
     /** Deletes the directory if its creation was interrupted, and returns whether it did. */
@@ -138,6 +193,9 @@ public final class LogDirectories {
         final String suffix = "." + fileSystem.newId().toString().replace("-", "") + ending;
         final String name = partition.toString();
         final String kept = name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - suffix.length()));
+        synchronized (this) {
+            spellings.remove(name);
+        }
         return move(directoryOf(partition), kept + suffix);
     }
 
@@ -216,6 +274,9 @@ public final class LogDirectories {
 
     /** Wraps an I/O error in the data directory; a full disk becomes a {@link DiskFullException}. */
     public static StorageException failed(String what, Path directory, IOException cause) {
+        if (cause instanceof FileInUseException) {
+            return new StorageException(what + ": " + cause.getMessage(), cause);
+        }
         return cause instanceof NoSpaceException
                 ? new DiskFullException(what + ": directory=" + directory + "; free some space and try again", cause)
                 : new StorageException(what + ": directory=" + directory + "; check the disk", cause);

@@ -182,7 +182,8 @@ public final class BrokerAgents {
                 topicDefaults(config),
                 config.deleteTopicEnable(),
                 isContinuing,
-                MemoryShare.PARTITIONS.of(config.memoryBytes()));
+                MemoryShare.PARTITIONS.of(config.memoryBytes()),
+                store.fileNames());
     }
 
     private void reportMemory(BrokerConfig config) {

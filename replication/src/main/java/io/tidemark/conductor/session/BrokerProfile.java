@@ -2,6 +2,7 @@ package io.tidemark.conductor.session;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.Endpoint;
+import io.tidemark.log.FileNames;
 import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +28,8 @@ public record BrokerProfile(
         Duration sessionTtl,
         boolean outlivesSessions,
         @Nullable Endpoint kafka,
-        long partitionMemoryBytes) {
+        long partitionMemoryBytes,
+        FileNames fileNames) {
     BrokerRegistration at(long incarnation, BrokerDirectory.Kept kept) {
         return new BrokerRegistration(
                 brokerId,
@@ -43,6 +45,7 @@ public record BrokerProfile(
                 Schema.VERSION,
                 kafka,
                 kept.copiedAt(),
-                partitionMemoryBytes);
+                partitionMemoryBytes,
+                fileNames);
     }
 }

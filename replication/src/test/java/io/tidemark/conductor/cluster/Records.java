@@ -7,6 +7,7 @@ import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.FileNames;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;
@@ -48,7 +49,8 @@ public final class Records {
                 Schema.VERSION,
                 null,
                 0,
-                0);
+                0,
+                FileNames.CASE_SENSITIVE);
     }
 
     /** Stores a topic and the record of its one partition. */

@@ -10,6 +10,7 @@ import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.coordination.Entry;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;
@@ -164,7 +165,8 @@ class ControllerDriverTest {
                                 Schema.VERSION,
                                 null,
                                 0,
-                                0)),
+                                0,
+                                FileNames.CASE_SENSITIVE)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
 

@@ -14,6 +14,7 @@ import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import io.tidemark.metadata.MetadataFormatException;
@@ -121,7 +122,21 @@ class BrokerSessionTest {
         Subject subject = new Subject(1, "storage-1");
         subject.isOtherServing = true;
         BrokerRegistration winner = new BrokerRegistration(
-                1, 1, 1, 1, "10.0.0.9", 7001, 1, "", "storage-1", BrokerRegistration.Status.RUNNING, 1, null, 0, 0);
+                1,
+                1,
+                1,
+                1,
+                "10.0.0.9",
+                7001,
+                1,
+                "",
+                "storage-1",
+                BrokerRegistration.Status.RUNNING,
+                1,
+                null,
+                0,
+                0,
+                FileNames.CASE_SENSITIVE);
         subject.beforeBegin = () ->
                 cluster.put(MetadataKeys.brokerId(1), new String(MetadataJson.encode(winner), StandardCharsets.UTF_8));
 
@@ -453,7 +468,8 @@ class BrokerSessionTest {
                             VirtualCluster.TTL,
                             outlivesSessions,
                             null,
-                            0),
+                            0,
+                            FileNames.CASE_SENSITIVE),
                     cluster.random(),
                     this);
             BrokersWatch.open(client, broker, queue, new BrokersWatch.Events() {

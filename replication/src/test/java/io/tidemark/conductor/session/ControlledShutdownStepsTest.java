@@ -16,6 +16,7 @@ import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -211,7 +212,8 @@ class ControlledShutdownStepsTest {
                             VirtualCluster.TTL,
                             false,
                             null,
-                            0),
+                            0,
+                            FileNames.CASE_SENSITIVE),
                     cluster.random(),
                     this);
             shutdown = new ControlledShutdown(1, LIMIT.toNanos(), view, session, calls, this);

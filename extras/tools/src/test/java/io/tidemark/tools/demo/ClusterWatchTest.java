@@ -13,6 +13,7 @@ import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.FileNames;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;
@@ -119,7 +120,8 @@ class ClusterWatchTest {
                 Schema.VERSION,
                 null,
                 0,
-                0));
+                0,
+                FileNames.CASE_SENSITIVE));
     }
 
     private void put(Key key, byte[] value) {

@@ -4,6 +4,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
+import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -33,7 +34,21 @@ final class Images {
             brokers.put(
                     id,
                     new BrokerRegistration(
-                            id, 1, 1, 1, "host", id, 1, MARKUP, "", BrokerRegistration.Status.RUNNING, 1, null, 0, 0));
+                            id,
+                            1,
+                            1,
+                            1,
+                            "host",
+                            id,
+                            1,
+                            MARKUP,
+                            "",
+                            BrokerRegistration.Status.RUNNING,
+                            1,
+                            null,
+                            0,
+                            0,
+                            FileNames.CASE_SENSITIVE));
         }
         ClusterImage.Builder image = ClusterImage.empty("cluster").toBuilder()
                 .brokers(brokers)
