@@ -15,6 +15,9 @@
     <test.forks>2</test.forks>
     <test.c2.tag>c2</test.c2.tag>
     <test.c2.phase>test</test.c2.phase>
+    <!-- The second run of the tests, with the rules of Windows: which tests, and every how many crash points. -->
+    <windows.tags>windows &amp; !windows-long</windows.tags>
+    <windows.crash.steps>11</windows.crash.steps>
     <!-- Test support that other modules need at run time. Compiled as main code, packaged in a jar of its own. -->
     <fixtures>io/tidemark/log/io/fake/**</fixtures>
   </properties>
@@ -69,6 +72,26 @@
   </profiles>
   <build>
     <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>windows</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>${windows.tags}</groups>
+              <forkCount>${test.forks}</forkCount>
+              <reportNameSuffix>windows</reportNameSuffix>
+              <systemPropertyVariables>
+                <tidemark.fake.windows>true</tidemark.fake.windows>
+                <tidemark.crash.steps>${windows.crash.steps}</tidemark.crash.steps>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -11,10 +11,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Abandons a data directory as if its process had died. */
+@Tag("windows")
 class AbandonTest {
     private static final TopicPartition NAME = new TopicPartition("orders", 0);
     private static final UUID TOPIC_ID = new UUID(1, 2);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.StalledFileSystem;
@@ -19,12 +20,14 @@ import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Flushing by unflushed bytes, and what continues while its fsync is in flight. */
 @Timeout(120)
+@Tag("windows")
 class BackgroundFlushTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(5, 5);
@@ -249,6 +252,7 @@ class BackgroundFlushTest {
 
     @Test
     void shouldDeleteALogDuringTheFsync() throws Exception {
+        assumeFalse(disk.isWindows(), "Windows cannot rename a directory while a file in it is being flushed");
         try (LogStore store = open("data", stalled.fileSystem(), FLUSH_BYTES)) {
             final Log log = store.openLog(ORDERS, TOPIC, LARGE);
             append(log, 12);

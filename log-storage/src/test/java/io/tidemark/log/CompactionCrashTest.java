@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Interrupts a compaction that merges segments, rewrites single ones and removes tombstones, at each I/O step. */
+@Tag("windows")
 class CompactionCrashTest {
     private static final long SEED = 19;
 
@@ -82,7 +84,7 @@ class CompactionCrashTest {
         final int steps = (int) (run.faulty.calls() - before);
         assertTrue(run.faulty.trace().toString().contains(".merge"));
         assertFalse(run.table.records().contains("deleted"));
-        return IntStream.rangeClosed(1, steps);
+        return IntStream.rangeClosed(1, steps).filter(step -> step % CrashWalk.STEPS == 0);
     }
 
     @ParameterizedTest
@@ -103,7 +105,7 @@ class CompactionCrashTest {
     @Test
     void shouldRecoverFromCrashWhileCompletingMerge() throws IOException {
         boolean hasCrashed = true;
-        for (int step = 1; hasCrashed; step++) {
+        for (int step = 1; hasCrashed; step += CrashWalk.STEPS) {
             final Run run = new Run();
             run.faulty.failNth(
                     FaultyFileSystem.Call.DELETE,

@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Crashes scripts of all log and directory operations at every I/O step, then crashes the recovery too. Every possible
  * crash image must recover to a state that meets the guarantees given.
  */
+@Tag("windows")
 class CrashTest {
     private static final String SEED = "tidemark.crash.seed";
 
@@ -105,7 +107,7 @@ class CrashTest {
     @EnumSource
     void shouldRecoverFromACrashAtEveryStep(LogDurability durability) {
         final CrashWalk walk = walk(CrashTest::everything, durability, 1, 1);
-        assertTrue(walk.points.get() > 300, () -> "points=" + walk.points);
+        assertTrue(walk.points.get() > 300 / CrashWalk.STEPS, () -> "points=" + walk.points);
     }
 
     /** Small batches, which are stored into the mapping, among large ones, which are written through the channel. */
@@ -144,7 +146,7 @@ class CrashTest {
                 "seed=" + seed + "; replay: mvn -pl log-storage test -Dtest=CrashTest -D" + SEED + "=" + seed);
         final CrashWalk walk = new CrashWalk(seed, config, 2, 1);
         walk.run(CrashTest::ofAllSizes);
-        assertTrue(walk.points.get() > 100, () -> "points=" + walk.points);
+        assertTrue(walk.points.get() > 100 / CrashWalk.STEPS, () -> "points=" + walk.points);
     }
 
     // D-10, D-14, ST-12, ST-32: records that are deleted go from the oldest on, and never above the high watermark; a
@@ -153,7 +155,7 @@ class CrashTest {
     @EnumSource
     void shouldRecoverFromACrashAtEveryStepOfEveryDeletion(LogDurability durability) {
         final CrashWalk walk = walk(CrashTest::shrinking, durability, 1, 1);
-        assertTrue(walk.points.get() > 200, () -> "points=" + walk.points);
+        assertTrue(walk.points.get() > 200 / CrashWalk.STEPS, () -> "points=" + walk.points);
     }
 
     // D-01: recovery itself may be stopped at any of its steps: at some of them, by the seed, or at each with
@@ -163,7 +165,7 @@ class CrashTest {
     void shouldRecoverFromACrashAtEveryStepOfEveryRecovery(LogDurability durability) {
         final CrashWalk walk =
                 walk(CrashTest::briefly, durability, 1, Boolean.getBoolean(WHOLE) ? Integer.MAX_VALUE : 3);
-        assertTrue(walk.secondPoints.get() > 500, () -> "secondPoints=" + walk.secondPoints);
+        assertTrue(walk.secondPoints.get() > 500 / CrashWalk.STEPS, () -> "secondPoints=" + walk.secondPoints);
     }
 
     private CrashWalk walk(CrashScript.Steps steps, LogDurability durability, int powerImages, int secondCrashes) {

@@ -1,6 +1,5 @@
 package io.tidemark.log;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileSystem;
@@ -35,6 +34,9 @@ final class CrashWalk {
     /** A walk with one crash per recovery samples only the recoveries of every n-th step. */
     private static final int STRIDE = Integer.getInteger("tidemark.crash.stride", 4);
 
+    /** Only every n-th step of a script is walked. */
+    static final int STEPS = Integer.getInteger("tidemark.crash.steps", 1);
+
     private final long seed;
     private final LogConfig config;
     private final int powerImages;
@@ -60,7 +62,7 @@ final class CrashWalk {
         final FaultyFileSystem whole = new FaultyFileSystem(newDisk(), seed);
         new CrashScript(DATA, whole, config).run(steps);
         final long count = whole.calls();
-        LongStream.rangeClosed(1, count + 1).parallel().forEach(step -> {
+        LongStream.rangeClosed(1, count + 1).filter(step -> (seed + step) % STEPS == 0).parallel().forEach(step -> {
             try {
                 crash(newDisk(), steps, step, step > count);
             } catch (final IOException e) {
@@ -82,7 +84,7 @@ final class CrashWalk {
         fileSystem.startTrace();
         try {
             script.run(steps);
-            assertTrue(isEnd, () -> "step=" + step);
+            assertTrue(isEnd || mayIgnoreCrash(fileSystem, step), () -> "step=" + step);
         } catch (final StorageException e) {
             assertTrue(fileSystem.hasCrashed(), () -> "step=" + step + ": " + e);
         }
@@ -102,6 +104,11 @@ final class CrashWalk {
         if (crashesAgain) {
             powerFailuresAfterDeath(steps, step, what);
         }
+    }
+
+    /** On Windows the last call can be the deletion of an empty file after a directory sync, whose error is ignored. */
+    static boolean mayIgnoreCrash(FaultyFileSystem fileSystem, long step) {
+        return fileSystem.isWindows() && fileSystem.calls() == step;
     }
 
     private static boolean isSampled(CrashCheck.Image image, long step) {
@@ -182,7 +189,7 @@ final class CrashWalk {
             fileSystem.crashAt(at);
             try {
                 recover(script, again, fileSystem);
-                assertFalse(fileSystem.hasCrashed());
+                assertTrue(!fileSystem.hasCrashed() || mayIgnoreCrash(fileSystem, at));
             } catch (final StorageException e) {
                 assertTrue(fileSystem.hasCrashed(), () -> image.what() + ": " + e);
             }

@@ -27,12 +27,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** When batches are on the disk, by either of the two ways to write them, and what happens when they cannot be. */
+@Tag("windows")
 class DurabilityTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);
@@ -386,8 +388,8 @@ class DurabilityTest {
                 thread.join();
             }
             assertEquals(null, failure.get());
-            // The log itself and, the first time, the directory's metadata.
-            assertTrue(fileSystem.calls(Call.FORCE) - before <= 2, "forces=" + fileSystem.calls(Call.FORCE));
+            // The log itself and, the first time, the directory's metadata. Windows syncs two directories through files.
+            assertTrue(fileSystem.calls(Call.FORCE) - before <= (fileSystem.isWindows() ? 4 : 2), "forces=" + fileSystem.calls(Call.FORCE));
         }
     }
 

@@ -14,10 +14,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The epoch checkpoint may be corrupt after a power failure, and its fsync may stall. */
+@Tag("windows")
 class EpochFileTest {
     private static final String FILE = "leader-epoch-checkpoint";
     private static final LogConfig SMALL =

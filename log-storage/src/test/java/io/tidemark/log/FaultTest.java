@@ -18,11 +18,13 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One disk call fails, at any point, and the process keeps running. */
+@Tag("windows")
 class FaultTest {
     private static final int SEGMENT_BYTES = 4096;
     private static final LogConfig SMALL = LogConfig.builder()

@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  * docs/internals/format.md is enough to read a log however it was left: {@link FormatLog} was written from it alone,
  * and finds what the log itself finds when it is opened afterwards.
  */
+@Tag("windows")
+@Tag("windows-long")
 class FormatLogTest {
     private static final LogConfig CONFIG = LogConfig.builder()
             .segmentBytes(4096)
@@ -96,10 +99,12 @@ class FormatLogTest {
             final Path killed = directory.resolve("killed-" + step);
             final FaultyFileSystem disk = new FaultyFileSystem(seed + step);
             disk.crashAt(step);
-            assertThrows(
-                    StorageException.class,
-                    () -> new CrashScript(killed, disk, CONFIG).run(FormatLogTest::everything),
-                    "step=" + step);
+            try {
+                new CrashScript(killed, disk, CONFIG).run(FormatLogTest::everything);
+                assertTrue(CrashWalk.mayIgnoreCrash(disk, step), "step=" + step);
+            } catch (final StorageException e) {
+                assertTrue(disk.hasCrashed(), e::toString);
+            }
             final Path powerless = directory.resolve("powerless-" + step);
             disk.writePowerFailureImage(killed, powerless, seed + step);
             check(killed, "boot-1", "seed=" + seed + ", process killed at step " + step);

@@ -19,6 +19,7 @@ import org.agrona.concurrent.SystemNanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * directory. The expected contents of the single logs come from Kafka's reader. After a deliberate format change, add
  * directories under new names: {@code -Dtest=GoldenDirectoryTest -Dtidemark.golden=write} writes the missing ones.
  */
+@Tag("windows")
 class GoldenDirectoryTest {
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden");
     private static final boolean WRITING = "write".equals(System.getProperty("tidemark.golden"));

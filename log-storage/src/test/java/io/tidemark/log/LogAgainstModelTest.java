@@ -19,11 +19,14 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Compares a log with a list under random operations, restarts and power failures. jqwik shrinks and prints a failing
  * sequence. Select others with {@code -Dtidemark.model.seed=N}.
  */
+@Tag("windows")
+@Tag("windows-long")
 class LogAgainstModelTest {
     private static final String SEED = "tidemark.model.seed";
     private static final long SALT = Long.getLong(SEED, 0);

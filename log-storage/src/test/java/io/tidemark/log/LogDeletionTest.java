@@ -22,10 +22,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whole logs go: at once by name, then their space, and nothing of another log with them. */
+@Tag("windows")
 class LogDeletionTest {
     private static final UUID OLD = new UUID(1, 1);
     private static final UUID NEW = new UUID(2, 2);
@@ -89,7 +91,8 @@ class LogDeletionTest {
             assertEquals(0, store.checkpointedHighWatermark(ORDERS));
             fill(log, 30);
             store.maintain();
-            assertEquals(1, store.pendingRemovals());
+            // On Windows a slice is a copy, and keeps no file.
+            assertEquals(new FaultyFileSystem().isWindows() ? 0 : 1, store.pendingRemovals());
             assertEquals(before, slice.buffer().getLong(slice.index()));
             slice.close();
             store.maintain();
@@ -229,6 +232,7 @@ class LogDeletionTest {
     // machine crash at each step. Recovery identifies them and completes the deletion. A log with a similar name is not
     // touched.
     @Test
+    @Tag("windows-long")
     void shouldDeleteLogsOfAnyNameThroughACrashAtEachStep() throws IOException {
         int points = 0;
         for (final String name : List.of("a.b", "a-1", "a-1.deadbeef-delete", "x--2", "n".repeat(249))) {
@@ -339,7 +343,7 @@ class LogDeletionTest {
         try (LogStore store = open(disk, fileSystem)) {
             fill(store.openLog(ORDERS, OLD, SMALL), 3);
             assertTrue(store.delete(ORDERS, OLD));
-            fileSystem.failNth(FaultyFileSystem.Call.DELETE, 1, new IOException("injected"));
+            fileSystem.failNth(FaultyFileSystem.Call.DELETE, path -> path.toString().endsWith(".log"), 1, new IOException("injected"));
             store.maintain();
             store.maintain();
             assertEquals(1, store.pendingRemovals());

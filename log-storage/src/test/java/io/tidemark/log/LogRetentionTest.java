@@ -24,10 +24,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Old records go, by age, size and request; nothing else does. */
+@Tag("windows")
 class LogRetentionTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);
@@ -359,7 +361,8 @@ class LogRetentionTest {
             assertTrue(log.read(3, 200, Long.MAX_VALUE, slice));
             log.deleteRecordsBefore(50);
             store.maintain();
-            assertEquals(1, files(".deleted").size());
+            // On Windows a slice is a copy, and keeps no file.
+            assertEquals(new FaultyFileSystem().isWindows() ? 0 : 1, files(".deleted").size());
             assertEquals(3, slice.baseOffset());
             assertTrue(TestBatches.records(slice).get(0).startsWith("3@0=value-3-"));
             slice.close();

@@ -22,10 +22,12 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a data directory's ownership, shutdown state, contents and validation. */
+@Tag("windows")
 class LogStoreTest {
     private static final TopicPartition ORDERS = new TopicPartition("a.b-1", 7);
     private static final UUID TOPIC = new UUID(1, 2);
@@ -338,7 +340,8 @@ class LogStoreTest {
                 log.append(new byte[10]);
             }
             store.checkpointHighWatermarks(Map.of(ORDERS, 2L));
-            disk.failNth(Call.SYNC_DIRECTORY, 1, new IOException("injected"));
+            // On Windows, the second fsync is that of the directory.
+            disk.failNth(disk.isWindows() ? Call.FORCE : Call.SYNC_DIRECTORY, disk.isWindows() ? 2 : 1, new IOException("injected"));
             assertThrows(StorageException.class, () -> store.checkpointHighWatermarks(Map.of(ORDERS, 9L)));
             log.truncateTo(5);
         }

@@ -17,10 +17,12 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Swapped or unreadable directories and logs are never silently replaced. */
+@Tag("windows")
 class LostDirectoryTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition USERS = new TopicPartition("users", 0);

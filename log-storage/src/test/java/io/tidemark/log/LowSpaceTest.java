@@ -12,10 +12,12 @@ import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.nio.file.Path;
 import java.util.UUID;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Appends stop before the disk is full, and nothing else does. */
+@Tag("windows")
 class LowSpaceTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);

@@ -29,10 +29,13 @@ import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 import org.apache.kafka.storage.internals.log.ProducerStateManager;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The producer state after a restart matches the log, regardless of the snapshot files. */
+@Tag("windows")
+@Tag("windows-long")
 class ProducerSnapshotTest {
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(1, 2);

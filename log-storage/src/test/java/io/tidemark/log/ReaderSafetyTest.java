@@ -25,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cases that {@link ReaderModelTest} cannot reach: races, waiting, memory and replaced files. */
 @Timeout(120)
+@Tag("windows")
+@Tag("windows-long")
 class ReaderSafetyTest {
     private static final LogConfig SMALL =
             LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();

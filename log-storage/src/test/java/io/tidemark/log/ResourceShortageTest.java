@@ -22,12 +22,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log stays usable through a lack of descriptors, and of space on a copy-on-write file system. */
+@Tag("windows")
 class ResourceShortageTest {
     private static final LogConfig CONFIG =
             LogConfig.builder().segmentBytes(256 << 10).batchBytesMax(200_000).build();
@@ -120,7 +122,7 @@ class ResourceShortageTest {
 
     @Test
     void shouldResumeWhicheverCallLacksADescriptor() throws IOException {
-        for (final Call call : List.of(Call.OPEN, Call.SYNC_DIRECTORY)) {
+        for (final Call call : new FaultyFileSystem().isWindows() ? List.of(Call.OPEN) : List.of(Call.OPEN, Call.SYNC_DIRECTORY)) {
             failEach(call, new NoDescriptorException("injected", new IOException()), false);
         }
     }

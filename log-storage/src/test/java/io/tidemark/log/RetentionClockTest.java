@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static io.tidemark.log.TestBatches.append;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Records are retained for ten hours, regardless of the wall clock and file times. */
+@Tag("windows")
+@Tag("windows-long")
 class RetentionClockTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);
@@ -132,6 +136,7 @@ class RetentionClockTest {
     @ParameterizedTest
     @CsvSource({"60,0,CLOSE", "1,59,CLOSE", "60,0,KILL", "1,59,KILL", "60,600,RESTART", "60,600,FAIL"})
     void shouldDeleteInTimeWithARestartEachHour(int openMinutes, int closedMinutes, String end) {
+        assumeFalse(openMinutes < 60 && new FaultyFileSystem().isWindows(), "Windows has no boot id");
         for (int run = 0; run < 40; run++) {
             final LogStore store = open();
             final Log log = openLog(store);

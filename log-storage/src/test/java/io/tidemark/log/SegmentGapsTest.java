@@ -9,9 +9,11 @@ import io.tidemark.log.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When a gap between the segments of a broker's log counts as a missing file. */
+@Tag("windows")
 class SegmentGapsTest {
     private static final Path STATE = CompactedLog.DATA.resolve("tidemark.properties");
 

@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.UUID;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An error on a recovery thread reaches the caller. */
+@Tag("windows")
 class StoreRecoveryTest {
     @TempDir
     Path root;

@@ -19,10 +19,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The scrubber finds corruption in closed segments, without false positives. */
+@Tag("windows")
+@Tag("windows-long")
 class StoreScrubberTest {
     private static final Duration INTERVAL = Duration.ofDays(1);
     private static final int STEPS = 100;

@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("windows")
 class StoredSettingsTest {
     private static final UUID ID = new UUID(1, 2);
     private static final Path FILE = DATA.resolve("table-0").resolve(SettingsFile.FILE_NAME);

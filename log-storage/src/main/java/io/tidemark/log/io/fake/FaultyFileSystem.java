@@ -112,7 +112,7 @@ public final class FaultyFileSystem implements FileSystem {
         this.image = new PowerImage(real, windows);
         this.seed = seed;
         this.random = new SplittableRandom(seed.orElse(0));
-        if (Boolean.getBoolean("tidemark.fake.windows")) {
+        if (real.isWindows() || Boolean.getBoolean("tidemark.fake.windows")) {
             windows.enforce();
         }
     }
@@ -123,8 +123,14 @@ public final class FaultyFileSystem implements FileSystem {
         return this;
     }
 
+    @Override
     public boolean isWindows() {
         return windows.isEnforced();
+    }
+
+    @Override
+    public boolean canMap(Path directory) {
+        return !isWindows() && real.canMap(directory);
     }
 
     /** Fails the nth next call of a kind, once. */
@@ -432,8 +438,11 @@ public final class FaultyFileSystem implements FileSystem {
 
     @Override
     public synchronized void setLastModifiedMs(Path path, long timeMs) throws IOException {
-        final FileNode node = clockMs == null ? null : image.file(path);
+        final FileNode node = clockMs == null && !isWindows() ? null : image.file(path);
         if (node != null) {
+            node.attributesChanged();
+        }
+        if (node != null && clockMs != null) {
             node.touched(timeMs);
         } else {
             real.setLastModifiedMs(path, timeMs);

@@ -39,6 +39,8 @@ public final class MemoryFileSystem implements FileSystem {
     public MemoryFileSystem(int mappedBytesMin) {
         this.mappedBytesMin = mappedBytesMin;
         nodes.put(Path.of("/").toAbsolutePath(), new Node(true));
+        // On Windows, the root without a drive is another path.
+        nodes.putIfAbsent(Path.of("/"), new Node(true));
     }
 
     /** A file or directory, like an inode. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * durable. Writes through mappings are picked up at the next fsync or image. Guarded by the file system's monitor.
  *
  * <p>On Windows, directories have no fsync, and their changes go through a {@link MetadataJournal} instead. The fsync
- * of a file commits the journal up to that file's last creation, rename or change of size.
+ * of a file commits the journal up to that file's last creation, rename, or change of size or attributes.
  */
 final class PowerImage {
     /** The unit of atomic disk writes. */
@@ -36,7 +36,7 @@ final class PowerImage {
     static final class FileNode extends Node {
         private final FileSystem disk;
         private final MetadataJournal journal;
-        /** The end of the journal when this file's name or size last changed. */
+        /** The end of the journal when this file's name, size or attributes last changed. */
         private long journalEnd;
 
         private byte[] durable;
@@ -90,6 +90,11 @@ final class PowerImage {
                 sizes.add(size);
                 journalEnd = journal.end();
             }
+        }
+
+        /** Records a change of the file's attributes, which its next fsync commits. */
+        void attributesChanged() {
+            journalEnd = journal.end();
         }
 
         void touched(long nowMs) {
@@ -269,14 +274,19 @@ final class PowerImage {
         }
     }
 
+    /** Leaves a path such as {@code /data} alone, which on Windows has a root but is not absolute. */
+    private static Path rooted(Path path) {
+        return path.getRoot() != null ? path : path.toAbsolutePath();
+    }
+
     private static String nameOf(Path path) {
         return String.valueOf(path.getFileName());
     }
 
     private DirectoryNode directory(Path path) throws IOException {
         DirectoryNode at = root;
-        Path reached = Objects.requireNonNull(path.toAbsolutePath().getRoot());
-        for (final Path name : path.toAbsolutePath()) {
+        Path reached = Objects.requireNonNull(rooted(path).getRoot());
+        for (final Path name : rooted(path)) {
             reached = reached.resolve(name);
             if (!(child(at, reached) instanceof DirectoryNode next)) {
                 throw new IOException("no directory: path=" + reached);
@@ -300,12 +310,12 @@ final class PowerImage {
     }
 
     private DirectoryNode parentOf(Path path) throws IOException {
-        return directory(Objects.requireNonNull(path.toAbsolutePath().getParent()));
+        return directory(Objects.requireNonNull(rooted(path).getParent()));
     }
 
     @Nullable
     FileNode file(Path path) throws IOException {
-        final Path parent = path.toAbsolutePath().getParent();
+        final Path parent = rooted(path).getParent();
         return parent != null && real.isDirectory(parent) && child(directory(parent), path) instanceof FileNode file
                 ? file
                 : null;

@@ -59,6 +59,16 @@ class WindowsDiskTest {
         disk.rename(DATA.resolve("x/a"), DATA.resolve("x/c"));
         writeAndForce("y/b", 1);
         assertEquals(Set.of("x/a y/b ", "x/c y/b "), outcomes());
+        disk.setLastModifiedMs(DATA.resolve("y/b"), 1);
+        writeAndForce("y/b", 0);
+        assertEquals(Set.of("x/c y/b "), outcomes());
+    }
+
+    @Test
+    void shouldCommitARenameWithTheRenamedFile() throws IOException {
+        create("x/a");
+        create("y/b");
+        disk.rename(DATA.resolve("x/a"), DATA.resolve("x/c"));
         writeAndForce("x/c", 0);
         assertEquals(Set.of("x/c y/b "), outcomes());
     }

@@ -1,5 +1,7 @@
 package io.tidemark.log.io.fake;
 
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,14 +11,17 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -151,9 +156,9 @@ class WindowsRulesTest {
 
     private void run(Rejected action) throws IOException {
         switch (action) {
-            case FSYNC_DIRECTORY -> disk.syncDirectory(root);
+            case FSYNC_DIRECTORY -> syncDirectory();
             case FSYNC_READ_ONLY_HANDLE -> open(OpenMode.READ).force();
-            case READ_ONLY_MAPPING_BEYOND_THE_END -> hold(open(OpenMode.READ).map(BYTES + 1, false));
+            case READ_ONLY_MAPPING_BEYOND_THE_END -> map(BYTES + 1, false);
             case REPLACE_DIRECTORY -> {
                 disk.createDirectories(path("c"));
                 renameDirectory();
@@ -193,7 +198,7 @@ class WindowsRulesTest {
                 assertEquals(List.of(), disk.list(path("a/b")));
             }
             case WRITABLE_MAPPING_BEYOND_THE_END -> {
-                hold(open(OpenMode.WRITE).map(2 * BYTES, true));
+                map(2 * BYTES, true);
                 assertEquals(2 * BYTES, disk.sizeOf(file()));
             }
             case OPEN_IN_OTHER_CASE -> {
@@ -245,14 +250,32 @@ class WindowsRulesTest {
         return file;
     }
 
-    private void hold(MappedFile mapping) {
-        held.add(mapping::release);
+    private void map() throws IOException {
+        map(BYTES, false);
     }
 
-    /** Leaves a mapping without a handle. */
-    private void map() throws IOException {
-        try (FileHandle file = disk.open(file(), OpenMode.READ)) {
-            hold(file.map(BYTES, false));
+    /** Leaves a mapping without a handle. On the real disk it calls the JDK, since Tidemark maps nothing there. */
+    private void map(int size, boolean isWritable) throws IOException {
+        if (disk instanceof FaultyFileSystem) {
+            try (FileHandle file = disk.open(file(), isWritable ? OpenMode.WRITE : OpenMode.READ)) {
+                held.add(file.map(size, isWritable)::release);
+            }
+            return;
+        }
+        try (FileChannel file = FileChannel.open(file(), READ, isWritable ? WRITE : READ)) {
+            final MappedByteBuffer mapping = file.map(isWritable ? MapMode.READ_WRITE : MapMode.READ_ONLY, 0, size);
+            held.add(() -> IoUtil.unmap(mapping));
+        }
+    }
+
+    /** On the real disk it calls the JDK, since {@link SystemFileSystem} has a substitute. */
+    private void syncDirectory() throws IOException {
+        if (disk instanceof FaultyFileSystem) {
+            disk.syncDirectory(root);
+            return;
+        }
+        try (FileChannel directory = FileChannel.open(root)) {
+            directory.force(true);
         }
     }
 
