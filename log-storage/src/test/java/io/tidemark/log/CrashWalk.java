@@ -62,14 +62,17 @@ final class CrashWalk {
         final FaultyFileSystem whole = new FaultyFileSystem(newDisk(), seed);
         new CrashScript(DATA, whole, config).run(steps);
         final long count = whole.calls();
-        LongStream.rangeClosed(1, count + 1).filter(step -> (seed + step) % STEPS == 0).parallel().forEach(step -> {
-            try {
-                crash(newDisk(), steps, step, step > count);
-            } catch (final IOException e) {
-                throw new UncheckedIOException("step=" + step, e);
-            }
-            points.incrementAndGet();
-        });
+        LongStream.rangeClosed(1, count + 1)
+                .filter(step -> (seed + step) % STEPS == 0)
+                .parallel()
+                .forEach(step -> {
+                    try {
+                        crash(newDisk(), steps, step, step > count);
+                    } catch (final IOException e) {
+                        throw new UncheckedIOException("step=" + step, e);
+                    }
+                    points.incrementAndGet();
+                });
         System.err.println("points=" + points + ", images=" + images + ", points in recoveries=" + secondPoints);
     }
 

@@ -388,8 +388,11 @@ class DurabilityTest {
                 thread.join();
             }
             assertEquals(null, failure.get());
-            // The log itself and, the first time, the directory's metadata. Windows syncs two directories through files.
-            assertTrue(fileSystem.calls(Call.FORCE) - before <= (fileSystem.isWindows() ? 4 : 2), "forces=" + fileSystem.calls(Call.FORCE));
+            // The log itself and, the first time, the directory's metadata. Windows syncs two directories through
+            // files.
+            assertTrue(
+                    fileSystem.calls(Call.FORCE) - before <= (fileSystem.isWindows() ? 4 : 2),
+                    "forces=" + fileSystem.calls(Call.FORCE));
         }
     }
 

@@ -343,7 +343,11 @@ class LogDeletionTest {
         try (LogStore store = open(disk, fileSystem)) {
             fill(store.openLog(ORDERS, OLD, SMALL), 3);
             assertTrue(store.delete(ORDERS, OLD));
-            fileSystem.failNth(FaultyFileSystem.Call.DELETE, path -> path.toString().endsWith(".log"), 1, new IOException("injected"));
+            fileSystem.failNth(
+                    FaultyFileSystem.Call.DELETE,
+                    path -> path.toString().endsWith(".log"),
+                    1,
+                    new IOException("injected"));
             store.maintain();
             store.maintain();
             assertEquals(1, store.pendingRemovals());

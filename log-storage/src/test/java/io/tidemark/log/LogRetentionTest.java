@@ -362,7 +362,9 @@ class LogRetentionTest {
             log.deleteRecordsBefore(50);
             store.maintain();
             // On Windows a slice is a copy, and keeps no file.
-            assertEquals(new FaultyFileSystem().isWindows() ? 0 : 1, files(".deleted").size());
+            assertEquals(
+                    new FaultyFileSystem().isWindows() ? 0 : 1,
+                    files(".deleted").size());
             assertEquals(3, slice.baseOffset());
             assertTrue(TestBatches.records(slice).get(0).startsWith("3@0=value-3-"));
             slice.close();

@@ -341,7 +341,10 @@ class LogStoreTest {
             }
             store.checkpointHighWatermarks(Map.of(ORDERS, 2L));
             // On Windows, the second fsync is that of the directory.
-            disk.failNth(disk.isWindows() ? Call.FORCE : Call.SYNC_DIRECTORY, disk.isWindows() ? 2 : 1, new IOException("injected"));
+            disk.failNth(
+                    disk.isWindows() ? Call.FORCE : Call.SYNC_DIRECTORY,
+                    disk.isWindows() ? 2 : 1,
+                    new IOException("injected"));
             assertThrows(StorageException.class, () -> store.checkpointHighWatermarks(Map.of(ORDERS, 9L)));
             log.truncateTo(5);
         }

@@ -122,7 +122,8 @@ class ResourceShortageTest {
 
     @Test
     void shouldResumeWhicheverCallLacksADescriptor() throws IOException {
-        for (final Call call : new FaultyFileSystem().isWindows() ? List.of(Call.OPEN) : List.of(Call.OPEN, Call.SYNC_DIRECTORY)) {
+        for (final Call call :
+                new FaultyFileSystem().isWindows() ? List.of(Call.OPEN) : List.of(Call.OPEN, Call.SYNC_DIRECTORY)) {
             failEach(call, new NoDescriptorException("injected", new IOException()), false);
         }
     }

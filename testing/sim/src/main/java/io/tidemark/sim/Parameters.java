@@ -36,6 +36,7 @@ import java.util.SplittableRandom;
  * @param upgraded whether some processes run a later version (F10)
  * @param hasShortIo whether reads and writes may be short (F17)
  * @param ignoresCase whether the disks are case-insensitive (F23)
+ * @param windows whether the disks have the rules of Windows
  * @param lossy whether power may fail on any machine; half of these runs also allow unclean elections
  * @param silenceMs how long a broker may be silent before it is suspected; 0 for no limit
  * @param sizes the broker's buffer sizes
@@ -70,9 +71,13 @@ record Parameters(
         boolean upgraded,
         boolean hasShortIo,
         boolean ignoresCase,
+        boolean windows,
         boolean lossy,
         int silenceMs,
         Sizes sizes) {
+    /** This seed and all later ones run on Windows. Random seeds are far below it. */
+    static final long FIRST_WINDOWS_SEED = 1_000_000_000_000L;
+
     private static final int PIECE_BYTES = 64 * 1024;
 
     static Parameters of(long seed) {
@@ -113,14 +118,15 @@ record Parameters(
                 new SplittableRandom(seed ^ 0x5eed0064L).nextInt(5) == 0,
                 new SplittableRandom(seed ^ 0x5eed0065L).nextInt(6) == 0,
                 new SplittableRandom(seed ^ 0x5eed0066L).nextInt(4) == 0,
+                seed >= FIRST_WINDOWS_SEED,
                 new SplittableRandom(seed ^ 0x5eed000aL).nextInt(8) == 0,
                 pick(new SplittableRandom(seed ^ 0x5eed0067L), 0, 0, 0, 0, 0, 0, 0, 0, 200, 500),
                 Sizes.of(seed));
     }
 
     /** The parameters that a scenario can choose besides the sizes of the cluster and topic. */
-    record Modes(boolean fsynced, boolean continues, int lanes, int silenceMs) {
-        static final Modes DEFAULT = new Modes(false, false, 1, 0);
+    record Modes(boolean fsynced, boolean continues, int lanes, int silenceMs, boolean windows) {
+        static final Modes DEFAULT = new Modes(false, false, 1, 0, false);
     }
 
     /** Returns ordinary, fixed parameters. */
@@ -163,6 +169,7 @@ record Parameters(
                 false,
                 false,
                 false,
+                modes.windows(),
                 false,
                 modes.silenceMs(),
                 Sizes.USUAL);

@@ -40,8 +40,8 @@ final class Scenario implements AutoCloseable {
         if (setup == null) {
             return new Scenario(3, 3, 2);
         }
-        Parameters.Modes modes =
-                new Parameters.Modes(setup.fsynced(), setup.continuesAcksAll(), setup.lanes(), setup.silenceMs());
+        Parameters.Modes modes = new Parameters.Modes(
+                setup.fsynced(), setup.continuesAcksAll(), setup.lanes(), setup.silenceMs(), setup.windows());
         return new Scenario(Parameters.plain(
                 setup.brokers(), setup.partitions(), setup.replicationFactor(), setup.minIsr(), modes));
     }

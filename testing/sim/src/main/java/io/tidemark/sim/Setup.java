@@ -28,4 +28,7 @@ import java.lang.annotation.Target;
 
     /** Whether brokers use the CONTINUE_ACKS_ALL policy. */
     boolean continuesAcksAll() default false;
+
+    /** Whether the disks have the rules of Windows. */
+    boolean windows() default false;
 }

@@ -96,6 +96,9 @@ final class SimBroker {
 
     private FaultyFileSystem newDisk(String bootId) {
         FaultyFileSystem next = new FaultyFileSystem(files);
+        if (cluster.world().parameters().windows()) {
+            next.enforceWindowsRules();
+        }
         next.reboot(bootId);
         if (cluster.world().parameters().hasShortIo()) {
             next.transferParts(PART_BYTES_MAX);

@@ -2,6 +2,7 @@ package io.tidemark.sim;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.Closeable;
 import java.io.IOException;
@@ -13,7 +14,8 @@ import java.util.UUID;
 
 /**
  * A process's view of its disk: the faulty file system with seeded ids. It may be case-insensitive (F23), which affects
- * only log directories, because all other names are lower case.
+ * only log directories, because all other names are lower case. The store's probe does not notice that, so the
+ * controller accepts colliding topics, as it does before such a broker joins, and the store must reject them.
  */
 final class SimDisk implements FileSystem {
     /** The year 2100, so that no clock jump makes a segment expire. */
@@ -37,7 +39,7 @@ final class SimDisk implements FileSystem {
     /** Resolves a path to its existing spelling on a case-insensitive disk. */
     private Path own(Path path) {
         Path parent = path.getParent();
-        if (!ignoresCase || parent == null || disk.exists(path)) {
+        if (!ignoresCase || parent == null || path.endsWith(".LOCK") || disk.exists(path)) {
             return path;
         }
         String name = String.valueOf(path.getFileName());
@@ -66,7 +68,7 @@ final class SimDisk implements FileSystem {
                 }
             }
         }
-        disk.syncDirectory(dir);
+        WindowsFileSystem.adapt(disk).syncDirectory(dir);
     }
 
     @Override
@@ -126,6 +128,11 @@ final class SimDisk implements FileSystem {
     }
 
     @Override
+    public boolean isWindows() {
+        return disk.isWindows();
+    }
+
+    @Override
     public String bootId() {
         return disk.bootId();
     }
@@ -142,7 +149,7 @@ final class SimDisk implements FileSystem {
 
     @Override
     public long statusChangedMs(Path path) {
-        return 1L + restores;
+        return isWindows() ? 0 : 1L + restores;
     }
 
     @Override

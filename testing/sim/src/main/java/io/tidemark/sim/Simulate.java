@@ -20,10 +20,10 @@ import java.util.concurrent.Future;
  */
 public final class Simulate {
     private static final String USAGE =
-            "usage: simulate [--seeds N] [--seed S] [--mutant NAME|all] [--trace] [--no-shrink]";
+            "usage: simulate [--seeds N] [--seed S] [--mutant NAME|all] [--windows] [--trace] [--no-shrink]";
 
     private static final String COMMIT = System.getProperty("tidemark.commit", "unknown");
-    private static final Set<String> FLAGS = Set.of("--trace", "--no-shrink");
+    private static final Set<String> FLAGS = Set.of("--windows", "--trace", "--no-shrink");
     private static final Set<String> VALUES = Set.of("--seeds", "--seed", "--mutant");
 
     private final Map<String, Integer> sometimes = new TreeMap<>();
@@ -53,6 +53,9 @@ public final class Simulate {
         }
         try {
             long seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(freshSeed())));
+            if (options.containsKey("--windows") && seed < Parameters.FIRST_WINDOWS_SEED) {
+                seed = Parameters.FIRST_WINDOWS_SEED + Math.floorMod(seed, Parameters.FIRST_WINDOWS_SEED);
+            }
             int seeds = Integer.parseInt(options.getOrDefault("--seeds", "1"));
             if (seeds < 1) {
                 Output.line(USAGE + "; the number of seeds must be at least 1: --seeds " + seeds);
