@@ -41,6 +41,9 @@ final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--trace", description = "Print every event.")
     private boolean trace;
 
+    @Option(names = "--windows", description = "Simulate disks with the rules of Windows.")
+    private boolean windows;
+
     SimulateCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -60,6 +63,9 @@ final class SimulateCommand implements Callable<Integer> {
         }
         if (trace) {
             arguments.add("--trace");
+        }
+        if (windows) {
+            arguments.add("--windows");
         }
         return arguments;
     }

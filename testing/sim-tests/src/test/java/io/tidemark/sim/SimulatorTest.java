@@ -34,6 +34,13 @@ class SimulatorTest {
         assertTrue(simulate.counting() >= SEEDS, () -> "counting=" + simulate.counting());
     }
 
+    @Test
+    void shouldKeepEveryPromiseOnWindows() {
+        assertEquals(
+                0,
+                Simulate.run("--windows", "--seed", "1", "--seeds", System.getProperty("tidemark.sim.windows", "4")));
+    }
+
     // Each seed has exposed a bug in the product or the simulator, the last one most recently. Protocol changes alter a
     // seed's timing but not its configuration or fault plan.
     static LongStream pastFailures() {

@@ -34,6 +34,7 @@ final class Scenarios {
             LiveMoveScenarios.class,
             MachineScenarios.class,
             MoveScenarios.class,
+            NameScenarios.class,
             OutageScenarios.class,
             PowerScenarios.class,
             RestoreScenarios.class,
