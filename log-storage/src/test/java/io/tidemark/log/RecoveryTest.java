@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
@@ -196,6 +197,7 @@ class RecoveryTest {
     // D-04: a process crash cannot tear a batch that precedes others, so this is corruption even if it was never
     // flushed.
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "without a boot id, a kill counts as a power failure")
     void shouldReportCorruptionBeforeTheRecordsOfAKilledProcess() throws IOException {
         final Path copy = killed(300);
         final Path first = copy.resolve("log-0").resolve(FIRST + ".log");
