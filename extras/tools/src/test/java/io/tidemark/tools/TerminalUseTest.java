@@ -77,6 +77,11 @@ final class TerminalUseTest {
         assertTrue(described.contains("retention.bytes=1073741824"), described);
         assertTrue(described.contains("retention.ms=604800000"), described);
         assertFails(1, "could mean months", run("", "topic alter units --config retention.ms=1M"));
+
+        CommandRun mistyped = run("", "topic alter units --reset retention.sm");
+        assertEquals(0, mistyped.exitCode(), mistyped::describe);
+        assertTrue(mistyped.err().contains("did you mean 'retention.ms'"), mistyped::describe);
+        assertEquals(described, succeed("", "topic describe units"));
     }
 
     @Test
@@ -89,6 +94,7 @@ final class TerminalUseTest {
         assertTrue(trailing.err().contains("lines=3"), trailing::describe);
         succeed("\uFEFF\r\n", produce);
         assertFails(1, "no key separator: line=2", run("b:2\n\n\nc:3\n", produce));
+        assertFails(1, "a backslash and a t", run("b\t2\n", "produce keyed --key-separator \\t"));
         succeed("\t\n\n", "produce keyed --key-separator \t");
         succeed("\n", "produce keyed");
 
@@ -119,6 +125,9 @@ final class TerminalUseTest {
             assertFails(1, mistake.getValue(), run);
             assertEquals("", run.out());
         }
+        Path empty = Files.writeString(directory.resolve("empty.json"), "{\"partitions\":[]}");
+        CommandRun nothing = run("", "topic reassign start --throttle 1MiB --plan", empty.toString());
+        assertEquals(0, nothing.exitCode(), nothing::describe);
         assertTrue(succeed("", "topic reassign throttle").startsWith("throttle=unset"));
     }
 

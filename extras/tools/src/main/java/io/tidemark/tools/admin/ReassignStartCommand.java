@@ -62,6 +62,10 @@ final class ReassignStartCommand extends ClientCommand implements Callable<Integ
     @Override
     public Integer call() throws IOException {
         List<PartitionMove> moves = moves();
+        if (moves.isEmpty()) {
+            out().println("the plan has no partitions; nothing was changed");
+            return 0;
+        }
         try (Client client = cluster.connect()) {
             Admin admin = client.admin();
             PlanCheck.require(admin, moves);

@@ -1,5 +1,8 @@
 package io.tidemark.tools.admin;
 
+import io.tidemark.text.Spelling;
+import io.tidemark.text.LogText;
+import io.tidemark.image.TopicConfig;
 import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.MoveOptions;
@@ -54,7 +57,7 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
     @Override
     public void run() {
         Map<String, String> changes = new TreeMap<>(config);
-        reset.forEach(setting -> changes.put(setting, ""));
+        reset.stream().filter(this::isKnownOrWarn).forEach(setting -> changes.put(setting, ""));
         if (factor != null) {
             if (!changes.isEmpty() && (move.isDryRun() || !changes.keySet().equals(Set.of(MIN_ISR)))) {
                 throw usageError("with --replication-factor, only min.isr can be set, and not in a dry run");
@@ -62,7 +65,7 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
             setFactor(factor, changes);
             return;
         }
-        if (changes.isEmpty()) {
+        if (config.isEmpty() && reset.isEmpty()) {
             throw usageError("nothing to change: specify --config or --reset, or --replication-factor");
         }
         if (move.isAnySet()) {
@@ -70,14 +73,26 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
         }
         try (Client client = cluster.connect()) {
             Admin admin = client.admin();
-            admin.alterTopic(name, changes);
+            if (!changes.isEmpty()) {
+                admin.alterTopic(name, changes);
+            }
             if (json) {
                 TopicDescription topic = admin.describeTopic(name);
                 TopicPrinter.json(out(), topic);
             } else {
-                out().println("changed topic=" + name + " " + changes);
+                out().println(changes.isEmpty() ? "nothing was changed" : "changed topic=" + name + " " + changes);
             }
         }
+    }
+
+    private boolean isKnownOrWarn(String setting) {
+        String key = setting.strip();
+        boolean isKnown = key.equals(MIN_ISR) || key.equals("durability") || TopicConfig.NAMES.contains(key);
+        if (!isKnown) {
+            err().println("warning: an unknown setting is not reset: setting=" + LogText.escape(key)
+                    + Spelling.suggestion(key, TopicConfig.NAMES));
+        }
+        return isKnown;
     }
 
     /** Orders the two changes so that min ISR never exceeds the factor. */

@@ -167,7 +167,9 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
 
     private CommandFailure missingSeparator(long number) {
         return new CommandFailure("a line has no key separator: line=" + number + ", keySeparator=" + keySeparator
-                + "; correct the input or omit --key-separator");
+                + ("\\t".equals(keySeparator)
+                        ? "; that is a backslash and a t; for a tab, write $'\\t' in Bash"
+                        : "; correct the input or omit --key-separator"));
     }
 
     private void warnOfUtf16(byte[] firstLine) {
