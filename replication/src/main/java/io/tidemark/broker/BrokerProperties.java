@@ -65,6 +65,11 @@ final class BrokerProperties {
 
         Map<String, Value> values = given.resolve();
         KafkaAliases.adjust(values);
+        Value rack = values.get("rack");
+        if (rack != null && rack.text().matches(".*\\s#.*|\".*\"|'.*'")) {
+            given.warn("a comment or quotes are part of the rack's name: " + rack.source() + "=" + rack.text()
+                    + "; put a comment on a line of its own, and use no quotes");
+        }
         values.forEach((key, value) -> set(builder, key, value, given));
         given.problems().throwIfAny();
         KafkaListeners.defaultAdvertisedHost(values).ifPresent(builder::advertisedHost);

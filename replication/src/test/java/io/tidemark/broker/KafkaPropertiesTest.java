@@ -90,6 +90,17 @@ class KafkaPropertiesTest {
     }
 
     @Test
+    void shouldWarnOfACommentOrQuotesInTheRack() {
+        for (String rack : new String[] {"a # zone", "\"a\"", "a#1"}) {
+            GivenProperties given = new GivenProperties(
+                    lines(BASE + "zookeeper.connect=zk1:2181/log & broker.rack=" + rack), new Properties());
+
+            assertEquals(rack, BrokerProperties.parse(given).rack());
+            assertEquals(rack.equals("a#1") ? 0 : 1, given.warnings().size(), rack);
+        }
+    }
+
+    @Test
     void shouldWarnOnceOfTuningKeysAndSeparatelyOfFlushing() {
         GivenProperties given = new GivenProperties(
                 lines(BASE + "num.io.threads=8 & transaction.state.log.min.isr=1 & log.flush.interval.messages=10000"
