@@ -1,13 +1,13 @@
 package io.tidemark.tools.admin;
 
-import io.tidemark.text.Spelling;
-import io.tidemark.text.LogText;
-import io.tidemark.image.TopicConfig;
 import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.image.TopicConfig;
+import io.tidemark.text.LogText;
+import io.tidemark.text.Spelling;
 import io.tidemark.tools.cli.ClientCommand;
 import java.util.ArrayList;
 import java.util.List;
