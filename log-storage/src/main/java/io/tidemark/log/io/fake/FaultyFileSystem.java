@@ -373,7 +373,9 @@ public final class FaultyFileSystem implements FileSystem {
         if (!real.exists(directory)) {
             requireSpace(directory);
             final List<Path> made = new ArrayList<>();
-            for (Path each = directory; each != null && !real.exists(each); each = each.getParent()) {
+            for (Path each = directory;
+                    each != null && each.getParent() != null && !real.exists(each);
+                    each = each.getParent()) {
                 made.add(0, each);
             }
             real.createDirectories(directory);
