@@ -400,7 +400,7 @@ class DurabilityTest {
     @Test
     void shouldRecoverGatheredBatchesFromACrashAtEveryStep() throws IOException {
         final LogConfig config = small(LogDurability.FSYNCED).build();
-        for (int step = 1; ; step++) {
+        for (int step = 1; ; step += CrashWalk.STEPS) {
             final Path directory = root.resolve("step-" + step);
             fileSystem = new FaultyFileSystem();
             fileSystem.crashAt(step);

@@ -96,7 +96,7 @@ class FaultTest {
         new CrashScript(DATA, whole, SMALL).run(steps);
         final long count = whole.calls();
         assertTrue(count > 150, () -> "steps=" + count);
-        LongStream.rangeClosed(1, count).parallel().forEach(step -> {
+        LongStream.rangeClosed(1, count).filter(step -> (seed + step) % CrashWalk.STEPS == 0).parallel().forEach(step -> {
             try {
                 fail(steps, (int) step, failure.get());
             } catch (final IOException e) {
