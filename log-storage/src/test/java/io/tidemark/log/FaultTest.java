@@ -96,13 +96,16 @@ class FaultTest {
         new CrashScript(DATA, whole, SMALL).run(steps);
         final long count = whole.calls();
         assertTrue(count > 150, () -> "steps=" + count);
-        LongStream.rangeClosed(1, count).filter(step -> (seed + step) % CrashWalk.STEPS == 0).parallel().forEach(step -> {
-            try {
-                fail(steps, (int) step, failure.get());
-            } catch (final IOException e) {
-                throw new UncheckedIOException("step=" + step, e);
-            }
-        });
+        LongStream.rangeClosed(1, count)
+                .filter(step -> (seed + step) % CrashWalk.STEPS == 0)
+                .parallel()
+                .forEach(step -> {
+                    try {
+                        fail(steps, (int) step, failure.get());
+                    } catch (final IOException e) {
+                        throw new UncheckedIOException("step=" + step, e);
+                    }
+                });
     }
 
     private void fail(CrashScript.Steps steps, int step, IOException failure) throws IOException {

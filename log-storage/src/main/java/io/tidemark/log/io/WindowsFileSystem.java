@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 public final class WindowsFileSystem implements FileSystem {
     private static final Pattern SYNC_FILE = Pattern.compile("\\.sync-[0-9a-f-]{36}\\.tmp");
     private static final int WAIT_MS = 2000;
-    /** A reader is denied access for a moment while a file is replaced, and for good if it lacks the permission. */
+    /** A reader is denied access for a moment while a file is replaced, and always if it lacks the permission. */
     private static final int DENIED_WAIT_MS = 30;
 
     private static final int PAUSE_MS_MAX = 20;

@@ -264,7 +264,7 @@ public final class Segment {
         }
     }
 
-    /** Closes the file from which readers copy for good. The log must be closed or have a view without this segment. */
+    /** Ends all reads from the file. The log must be closed or have a view without this segment. */
     public void endReads() {
         if (source != null) {
             source.end();
