@@ -188,10 +188,18 @@ public final class ChildProcess {
         return TemporaryChange.apply("pause " + name, "kill -STOP \"$@\"", "kill -CONT \"$@\"", pids);
     }
 
-    /** Sends SIGTERM. */
+    /** Sends SIGTERM. Windows has only a kill, so there it closes standard input, which a child JVM watches. */
     public void terminate() {
         captureDescendants();
-        process.destroy();
+        if (!Machine.isWindows()) {
+            process.destroy();
+            return;
+        }
+        try {
+            process.getOutputStream().close();
+        } catch (IOException alreadyExited) {
+            process.destroy();
+        }
     }
 
     /** Returns true if the process exits within the timeout. */
