@@ -248,6 +248,23 @@ class TopicRecordRulesTest {
         assertEquals(List.of(large), values(send(socket, fetch(topic, 0))));
     }
 
+    // The limit is set at creation, because a client learns of a later change only with its next metadata.
+    @Test
+    void fillsNativeBatchesUpToAKnownLimit() {
+        create("max.message.bytes", "1000");
+        byte[] value = new byte[100];
+        var lingering = ProducerConfig.builder().linger(KafkaFixture.WAIT).build();
+        try (var producer = cluster.client().producer(lingering)) {
+            var first = producer.send(topic, null, value);
+            producer.flush();
+            assertEquals(0, first.join().offset());
+            IntStream.range(0, 50).forEach(i -> producer.send(topic, null, value, (position, failure) -> {}));
+        }
+        var stored = (MemoryRecords) send(socket, fetch(topic, 1)).records();
+        stored.batches().forEach(each -> assertTrue(each.sizeInBytes() <= 1000));
+        assertEquals(51, listOffset(socket, topic, -1, 7).offset());
+    }
+
     @Test
     void storesSmallRecordsUnderASmallLimit() throws Exception {
         create();
@@ -276,8 +293,6 @@ class TopicRecordRulesTest {
 
             IntStream.range(0, 50).forEach(i -> producer.send(topic, null, value, (position, failure) -> {}));
         }
-        var stored = (MemoryRecords) send(socket, fetch(topic, 50)).records();
-        stored.batches().forEach(each -> assertTrue(each.sizeInBytes() <= 1000));
         assertEquals(100, listOffset(socket, topic, -1, 7).offset());
 
         // The Java producer splits a rejected batch.
