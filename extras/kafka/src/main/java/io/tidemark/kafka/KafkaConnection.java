@@ -246,8 +246,9 @@ final class KafkaConnection implements ConnectionHandler {
             if (isClosing) {
                 close();
             }
-            applyBackPressure();
-            scheduleRecheck();
+            if (applyBackPressure()) {
+                scheduleRecheck();
+            }
         } catch (RuntimeException | Error e) {
             fail(e);
         }
@@ -264,22 +265,27 @@ final class KafkaConnection implements ConnectionHandler {
         }
     }
 
-    private void applyBackPressure() {
-        long queuedBytes = queuedBytes();
+    /**
+     * Pauses or resumes reading. Returns whether to check again later, because nothing signals that a lane has room or
+     * has handled a request without a reply.
+     */
+    private boolean applyBackPressure() {
+        // Lanes change these two at any time. A second read could miss the reason for a pause, which would never end.
+        long queuedBytes = session == null ? 0 : session.unhandledBytes();
         memory.update(queuedBytes);
+        boolean isShort = memory.isShort();
         charge();
         boolean isFull = calls.size() >= CALLS_MAX
                 || callBytes >= CALL_BYTES_MAX
                 || hasBacklog()
-                || (memory.isShort() && (queuedBytes > 0 || !calls.isEmpty()))
+                || (isShort && (queuedBytes > 0 || !calls.isEmpty()))
                 || (!calls.isEmpty() && replyMemory().isOverShare());
         socket.setReading(waiting == null && !isFull && !isClosing);
+        return hasBacklog() || (queuedBytes > 0 && (calls.isEmpty() || isShort));
     }
 
-    /** Nothing signals that a lane has room, or has handled a request without a reply. */
     private void scheduleRecheck() {
-        boolean isNeeded = hasBacklog() || (queuedBytes() > 0 && (calls.isEmpty() || memory.isShort()));
-        if (isNeeded && recheck.isEmpty()) {
+        if (recheck.isEmpty()) {
             listener.timers().schedule(recheckMs, recheck, this::schedule);
             recheckMs = Math.min(RECHECK_MS_MAX, 2 * recheckMs);
         }
@@ -287,10 +293,6 @@ final class KafkaConnection implements ConnectionHandler {
 
     private boolean hasBacklog() {
         return session != null && session.hasBacklog();
-    }
-
-    private long queuedBytes() {
-        return session == null ? 0 : session.unhandledBytes();
     }
 
     @Override

@@ -81,6 +81,28 @@ class BackPressureTest {
         }
     }
 
+    /** Each request pauses its connection, and no reply tells the listener when the lane has handled it. */
+    @Test
+    void shouldResumeProducersWithoutAcksAfterEveryPause() {
+        int requests = 200;
+        try (KafkaFixture cluster = start(config -> config.requestMemoryBytes(1 << 20))) {
+            byte[] request = KafkaSocket.encode(produce(0, 600_000), 9, 0);
+            Runnable producer = () -> {
+                try (KafkaSocket socket = cluster.connect(1)) {
+                    for (int i = 0; i < requests; i++) {
+                        socket.writeFrame(request);
+                    }
+                }
+            };
+            CompletableFuture.allOf(
+                            CompletableFuture.runAsync(producer, NEW_THREAD),
+                            CompletableFuture.runAsync(producer, NEW_THREAD))
+                    .join();
+            KafkaFixture.await(
+                    "all records", () -> cluster.broker(1).counters().get("records.appended") == 2L * requests + 1);
+        }
+    }
+
     @Test
     void shouldSlowDownProducersThatExceedTheBudgetAndFreeTheirBuffers() {
         long before = directBytes();

@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -10,6 +11,8 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import javax.net.SocketFactory;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.RequestHeaderData;
@@ -92,11 +95,21 @@ final class KafkaSocket implements AutoCloseable {
                 .array());
     }
 
+    /** Neither the socket's timeout nor an interrupt ends a blocked write, so the socket is closed after a while. */
     void write(byte[] bytes) {
+        CompletableFuture<Void> written = new CompletableFuture<>();
+        var unused = written.orTimeout(KafkaFixture.WAIT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(timeout -> {
+                    close();
+                    return null;
+                });
         try {
             socket.getOutputStream().write(bytes);
         } catch (IOException e) {
+            assertFalse(written.isDone(), "the broker stopped reading");
             throw new UncheckedIOException(e);
+        } finally {
+            written.complete(null);
         }
     }
 
