@@ -137,21 +137,15 @@ class ConsumerGroupsTest {
             assertEquals(ThrottlingQuotaExceededException.class, full.getCause().getClass());
 
             try (var consumer = member(small, "h")) {
-                await("repeated joins", () -> consumer.poll(POLL).isEmpty() && rejections(small.broker(1)) > 3);
+                await(
+                        "repeated joins",
+                        () -> consumer.poll(POLL).isEmpty() && KafkaFixture.rejections(small.broker(1), "groups") > 3);
                 operator.deleteConsumerGroups(small.client().admin().listConsumerGroups())
                         .all()
                         .get();
                 awaitShares(consumer);
             }
         }
-    }
-
-    private static long rejections(Broker broker) {
-        return broker.metrics().stream()
-                .filter(metric -> metric.name().equals("memory.rejections"))
-                .filter(metric -> metric.labels().containsValue("groups"))
-                .mapToLong(metric -> metric.value())
-                .sum();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.tidemark.client.ClusterDescription;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.metrics.Metric;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -154,6 +155,14 @@ final class KafkaFixture implements AutoCloseable {
 
     KafkaSocket connect(int id) {
         return new KafkaSocket(broker(id).kafkaAddress().orElseThrow());
+    }
+
+    static long rejections(Broker broker, String budget) {
+        return broker.metrics().stream()
+                .filter(metric -> metric.name().equals("memory.rejections"))
+                .filter(metric -> metric.labels().containsValue(budget))
+                .mapToLong(Metric::value)
+                .sum();
     }
 
     static void await(String what, BooleanSupplier condition) {

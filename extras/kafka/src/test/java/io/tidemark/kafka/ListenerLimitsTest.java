@@ -78,6 +78,8 @@ class ListenerLimitsTest {
             larger.send(MetadataApiTest.request(names), 12);
             assertFalse(larger.isClosedByBroker());
             smaller.send(MetadataApiTest.request(Arrays.copyOf(names, 450)), 12);
+            // A reply that is read as fast as it is written never counts against the budget.
+            KafkaFixture.await("the eviction", () -> KafkaFixture.rejections(cluster.broker(1), "replies") > 0);
 
             assertEquals(
                     450, smaller.receive(MetadataResponseData.class).topics().size());
