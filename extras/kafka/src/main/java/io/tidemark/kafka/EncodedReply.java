@@ -95,10 +95,12 @@ final class EncodedReply extends ByteBufferAccessor {
         return parts.isEmpty();
     }
 
+    /** Lanes change the result too. Only a socket that is full after a flush reports that it has room again. */
     private static boolean makeRoom(RawConnection socket) {
-        if (!socket.isWritable()) {
-            socket.flush();
+        if (socket.isWritable()) {
+            return true;
         }
+        socket.flush();
         return socket.isWritable();
     }
 }
