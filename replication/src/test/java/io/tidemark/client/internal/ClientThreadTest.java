@@ -18,9 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -99,5 +101,29 @@ class ClientThreadTest {
     @Test
     void shouldContinueWhenACallbackThrowsAnError() {
         assertEquals(1, producer.send("t", 0, null, new byte[1]).join().offset());
+    }
+
+    /** A caller frees what a rejected command would have used. */
+    @RepeatedTest(20)
+    void shouldEitherRunOrRejectEachCommandDuringTheClose() {
+        ClientAgent agent = ClientAccess.agent(client);
+        AtomicLong ran = new AtomicLong();
+        CompletableFuture<Boolean> running = new CompletableFuture<>();
+        CompletableFuture<Long> accepted = CompletableFuture.supplyAsync(
+                () -> {
+                    for (long count = 0; ; count++) {
+                        try {
+                            agent.execute(() -> running.complete(ran.incrementAndGet() > 0));
+                        } catch (ClientClosedException closed) {
+                            return count;
+                        }
+                    }
+                },
+                task -> new Thread(task).start());
+        running.join();
+
+        client.close();
+
+        assertEquals(accepted.join(), ran.get());
     }
 }

@@ -384,7 +384,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
     /**
      * Queues a short, non-blocking command for the client thread. Thread-safe.
      *
-     * @throws ClientClosedException if the client is closed
+     * @throws ClientClosedException if the client is closed, in which case the command does not run
      */
     public void execute(Runnable command) {
         checkOpen();
@@ -394,8 +394,10 @@ public final class ClientAgent implements Agent, IdleStrategy {
         }
         commands.add(command);
         queuedCommands.incrementAndGet();
-        // Check again: a command queued after the final drain never runs.
-        checkOpen();
+        // A command queued after the final drain never runs. One that the drain took must not be rejected as well.
+        if (ended != null && commands.remove(command)) {
+            checkOpen();
+        }
         wakeUp();
     }
 

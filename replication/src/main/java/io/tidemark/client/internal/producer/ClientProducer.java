@@ -665,6 +665,8 @@ final class ClientProducer implements Producer {
         }
         closed = true;
         ended = failure;
+        // First, so that a queue that a concurrent send creates from now on gets no batch.
+        pool.close();
         sender.failAll(allQueues(), failure);
         deferred.failAll(failure);
         conditional.failAll(failure);

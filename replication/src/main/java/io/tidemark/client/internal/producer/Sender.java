@@ -520,7 +520,6 @@ final class Sender {
         }
         active.clear();
         lateFailures.log();
-        pool.close();
     }
 
     private void onReply(PartitionQueue queue, ProducerBatch batch, Frame frame) {

@@ -194,4 +194,32 @@ class ProducerOptionsTest {
         assertThrows(ClientClosedException.class, () -> producer.send("t", null, new byte[1]));
         release.complete(true);
     }
+
+    /** The late send passes the check for a close, and creates its queue while the others are being failed. */
+    @Test
+    void shouldRejectASendToANewTopicThatRacesWithTheClose() {
+        cluster.createTopic("late", 1);
+        cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
+        CompletableFuture<Boolean> routing = new CompletableFuture<>();
+        CompletableFuture<Boolean> failing = new CompletableFuture<>();
+        Producer producer = client.producer(ProducerConfig.builder()
+                .partitioner((name, key, count) -> {
+                    routing.complete(true);
+                    failing.join();
+                    return 0;
+                })
+                .build());
+        CompletableFuture<?> late = CompletableFuture.runAsync(
+                () -> producer.send("late", null, new byte[1], (position, failure) -> {}),
+                task -> new Thread(task).start());
+        routing.join();
+        producer.send("t", 0, null, new byte[1], (position, failure) -> {
+            failing.complete(true);
+            late.handle((send, rejection) -> true).join();
+        });
+
+        producer.close(Duration.ZERO);
+
+        assertInstanceOf(ClientClosedException.class, failure(late));
+    }
 }
