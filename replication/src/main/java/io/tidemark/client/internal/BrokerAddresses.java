@@ -47,6 +47,10 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
      */
     static BrokerAddresses of(String target, ClientConfig config) {
         final String plain = withoutProtocols(target, config.security().protocol());
+        if (plain.matches("(?is)\\s*https?://.*")) {
+            throw new IllegalArgumentException("brokers are not reached over HTTP; give a broker's native port as"
+                    + " HOST:PORT, or an etcd server as etcd://HOST:PORT/PATH");
+        }
         return plain.contains("://") || plain.startsWith("local:")
                 ? registered(plain, config, MARKERS_MAX)
                 : new BrokerAddresses(HostPort.parse(plain), "");

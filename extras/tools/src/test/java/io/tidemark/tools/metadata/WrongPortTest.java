@@ -67,6 +67,16 @@ final class WrongPortTest {
     }
 
     @Test
+    void shouldSayWhatToGiveInsteadOfAnHttpUrl() {
+        String url = "http://" + broker.address();
+
+        String message = assertThrows(IllegalArgumentException.class, () -> Client.connect(url))
+                .getMessage();
+
+        assertTrue(message.contains("native port as HOST:PORT"), message);
+    }
+
+    @Test
     void shouldNotRejectAListWithARightOrUnreachableAddress() {
         String page = broker.httpAddress().orElseThrow();
 

@@ -8,13 +8,13 @@ public record HostPort(String host, int port) {
     private static final int PORT_MAX = 65_535;
 
     /**
-     * Parses a comma-separated list of one or more {@code host:port} addresses.
+     * Parses a comma-separated list of one or more {@code host:port} addresses, which may end with a comma.
      *
      * @throws IllegalArgumentException naming the malformed address
      */
     public static List<HostPort> parse(String text) {
         final List<HostPort> addresses = new ArrayList<>();
-        for (String part : text.split(",", -1)) {
+        for (String part : text.replaceFirst(",\\s*$", "").split(",", -1)) {
             final String address = part.strip();
             final int colon = address.lastIndexOf(':');
             if (colon <= 0) {

@@ -72,7 +72,8 @@ class AgentPartsTest {
     @Test
     void shouldReadAddresses() {
         assertEquals(List.of(new HostPort("a", 1), new HostPort("::1", 65_535)), HostPort.parse("a:1, [::1]:65535"));
-        for (String wrong : List.of("", "a", "a:", ":1", "a:0", "a:65536", "a:1,", "a:x")) {
+        assertEquals(List.of(new HostPort("a", 1)), HostPort.parse("a:1, "));
+        for (String wrong : List.of("", "a", "a:", ":1", "a:0", "a:65536", ",", "a:1,,b:2", "a:x")) {
             assertThrows(IllegalArgumentException.class, () -> HostPort.parse(wrong), wrong);
         }
     }
