@@ -46,7 +46,7 @@ final class EmbeddedServer implements CoordinationServer {
     private final CountDownLatch stopRequest = new CountDownLatch(1);
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private volatile CompletableFuture<Void> outage = new CompletableFuture<>();
-    private volatile String waitingFor = "the embedded ZooKeeper is starting";
+    private volatile String waitingFor = "the embedded ZooKeeper has no quorum yet";
     private long lastQuorumNs;
     private long nextWarningNs;
 
