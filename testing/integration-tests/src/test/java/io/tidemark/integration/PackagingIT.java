@@ -141,7 +141,12 @@ final class PackagingIT {
         SERVERS.add(host);
         host.awaitLine("New election", TIMEOUT);
 
-        host.terminate();
+        // The process is a wrapper shell, which would kill the JVM.
+        ProcessHandle.of(host.pid())
+                .orElseThrow()
+                .children()
+                .filter(child -> child.info().command().orElse("").endsWith("java"))
+                .forEach(ProcessHandle::destroy);
 
         assertTrue(host.awaitEnd(TIMEOUT), host::tail);
     }
