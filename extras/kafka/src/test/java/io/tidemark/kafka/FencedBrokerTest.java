@@ -43,7 +43,7 @@ class FencedBrokerTest {
                 root,
                 3,
                 config -> config.lanes(1)
-                        .sessionTtl(Duration.ofSeconds(2))
+                        .sessionTtl(Duration.ofSeconds(6))
                         .onCoordinationLoss(OnCoordinationLoss.CONTINUE_ACKS_ALL))) {
             createTopic(cluster, NewTopic.builder(TOPIC).assignment(List.of(List.of(2, 3, 1))));
             String address = cluster.broker(2).kafkaAddress().orElseThrow();

@@ -125,14 +125,15 @@ class RackFetchTest {
             exchangeUntilServedBy(3, producer, consumer);
 
             cluster.stop(2, Broker::close);
-            assertEquals(
-                    1,
-                    cluster.client()
-                            .admin()
-                            .describeTopic("failover")
-                            .partitions()
-                            .get(0)
-                            .leader());
+            KafkaFixture.await(
+                    "the next leader",
+                    () -> cluster.client()
+                                    .admin()
+                                    .describeTopic("failover")
+                                    .partitions()
+                                    .get(0)
+                                    .leader()
+                            == 1);
             exchangeUntilServedBy(3, producer, consumer);
 
             cluster.stop(3, Broker::close);

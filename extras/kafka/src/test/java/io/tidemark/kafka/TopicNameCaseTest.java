@@ -43,6 +43,7 @@ class TopicNameCaseTest {
                         cluster.properties("enable.idempotence", false),
                         new StringSerializer(),
                         new StringSerializer())) {
+            String existing = "";
             for (boolean validateOnly : List.of(true, false)) {
                 var results = admin.createTopics(
                                 List.of(topic("orders"), topic("ORDERS")),
@@ -56,8 +57,8 @@ class TopicNameCaseTest {
                         .toList();
                 assertEquals(1, failed.size());
                 assertTrue(rejection(failed.get(0)).contains("differs in case only"));
+                existing = failed.contains(results.get("orders")) ? "ORDERS" : "orders";
             }
-            String existing = admin.listTopics().names().get().iterator().next();
 
             String reason =
                     rejection(admin.createTopics(List.of(topic("Orders"))).all());

@@ -199,7 +199,12 @@ final class TidemarkAutoConfigurationTest {
             runner.withPropertyValues("tidemark.client.bootstrap-servers=" + broker.address())
                     .run(context -> {
                         assertEquals(Map.of(), context.getBeansOfType(Broker.class));
-                        assertEquals("UP", health(context));
+                        // Each check waits briefly for the same request, and the first has to connect.
+                        long deadlineNs =
+                                System.nanoTime() + Duration.ofMinutes(1).toNanos();
+                        while (!health(context).equals("UP")) {
+                            assertTrue(System.nanoTime() - deadlineNs < 0, "timed out waiting for UP");
+                        }
                         broker.abort();
                         assertEquals("DOWN", health(context));
                     });

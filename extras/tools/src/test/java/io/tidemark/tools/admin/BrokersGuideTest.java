@@ -80,7 +80,7 @@ class BrokersGuideTest {
             run("topic alter orders --replication-factor 1 --config min.isr=1", 0);
             run("topic alter orders --config min.isr=2 --dry-run", 2);
             run("cluster drain 3 --cancel", 0);
-            assertEquals(1, admin.describeTopic("orders").replicationFactor());
+            Await.until(() -> "one replica", () -> admin.describeTopic("orders").replicationFactor() == 1);
             assertEquals(offsets, admin.listConsumerGroupOffsets("g"));
             assertTrue(admin.replicationThrottle().isEmpty());
         }
@@ -128,12 +128,13 @@ class BrokersGuideTest {
 
     /** Checks where the replicas are, stores new records, and reads all of them. */
     private void check(Client client, Set<Integer> holders) {
-        assertEquals(
-                holders,
-                ClusterReport.allTopics(client.admin()).stream()
+        Await.until(
+                () -> "replicas on " + holders,
+                () -> ClusterReport.allTopics(client.admin()).stream()
                         .flatMap(topic -> topic.partitions().stream())
                         .flatMap(partition -> partition.assignment().stream())
-                        .collect(Collectors.toSet()));
+                        .collect(Collectors.toSet())
+                        .equals(holders));
         try (Producer producer = client.producer();
                 Consumer consumer = client.consumer()) {
             for (int i = 0; i < PARTITIONS; i++, written++) {

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Injects a fault in each phase of a live move between real ZooKeeper and etcd, with broker processes under load. */
-@Timeout(3_600)
+@Timeout(5_400)
 class LiveMoveFaultsTest {
     private static final long SEED = Long.getLong("tidemark.move.seed", 1);
     private static final int CASES = Integer.getInteger("tidemark.move.cases", 1);

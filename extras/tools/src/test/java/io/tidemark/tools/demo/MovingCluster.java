@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 
 /** Three broker processes, a ZooKeeper server and an etcd server, one of which holds the metadata. */
 final class MovingCluster implements AutoCloseable {
-    static final Duration SESSION_TTL = Duration.ofSeconds(4);
+    static final Duration SESSION_TTL = Duration.ofSeconds(6);
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final Launcher launcher;

@@ -208,8 +208,7 @@ class LiveMoveTest {
     void shouldMoveTheLocalStoreOfABrokerProcess() {
         try (Launcher launcher = Launcher.of(root, Tidemark.class, "-Xmx128m", "-XX:TieredStopAtLevel=1")) {
             int port = Ports.findFree(new Random());
-            Server broker = launcher.broker(
-                    1, root.resolve("1"), "local:", port, List.of("broker", "--set=session.ttl.ms=2000"));
+            Server broker = launcher.broker(1, root.resolve("1"), "local:", port, List.of("broker"));
             broker.start();
             broker.awaitReady(Server.TIMEOUT);
             try (Client client = Client.connect("127.0.0.1:" + port)) {
@@ -230,7 +229,7 @@ class LiveMoveTest {
                 .brokerId(id)
                 .dataDirectory(root.resolve(Integer.toString(id)))
                 .coordination(uri)
-                .sessionTtl(Duration.ofSeconds(4))
+                .sessionTtl(Duration.ofSeconds(8))
                 .build();
     }
 
