@@ -59,6 +59,25 @@
         </dependency>
       </dependencies>
     </profile>
+    <profile>
+      <!-- Only orders the gate: this module is tested while the compiler of replication leaves a core idle. -->
+      <id>gate</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-log-storage</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
   </profiles>
   <build>
     <plugins>
