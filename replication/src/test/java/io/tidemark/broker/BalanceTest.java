@@ -73,8 +73,8 @@ class BalanceTest {
 
         admin.rebalance(once(() -> admin.deleteTopic("deleted")).withThrottle(1 << 30));
 
-        assertEquals(Map.of(1, 6L, 2, 6L, 3, 6L, 4, 6L), replicas());
-        assertEquals(Map.of(1, 2L, 2, 2L, 3, 2L, 4, 2L), count(partitions().map(PartitionDescription::leader)));
+        awaitReplicas(Map.of(1, 6L, 2, 6L, 3, 6L, 4, 6L));
+        Cluster.await("even leaders", () -> count(partitions().map(PartitionDescription::leader)).equals(Map.of(1, 2L, 2, 2L, 3, 2L, 4, 2L)));
         assertEquals(OptionalLong.empty(), admin.replicationThrottle());
         assertEquals(List.of(), admin.rebalance(RUN).moves());
         assertRecords(8);
@@ -107,7 +107,7 @@ class BalanceTest {
         cluster.start(1, config -> config.dataDirectory(root.resolve("new")));
         Cluster.await("the new directory", () -> admin.drainedBrokers().isEmpty());
         admin.rebalance(RUN);
-        assertTrue(replicas().containsKey(1));
+        Cluster.await("replicas on broker 1", () -> replicas().containsKey(1));
         assertEquals(offsets, admin.listConsumerGroupOffsets("g"));
         assertRecords(4);
     }
@@ -135,7 +135,7 @@ class BalanceTest {
         cluster.close(1);
         cluster.start(1);
         admin.drainBrokers(List.of(2), RUN.withThrottle(1 << 29));
-        assertEquals(Map.of(1, 1L, 3, 1L), replicas());
+        awaitReplicas(Map.of(1, 1L, 3, 1L));
         assertEquals(OptionalLong.of(1 << 30), admin.replicationThrottle());
         assertRecords(40);
     }
@@ -156,7 +156,7 @@ class BalanceTest {
         admin.deleteTopic("single");
         admin.drainBrokers(List.of(3), RUN);
 
-        assertEquals(Map.of(1, 3L, 2, 3L), replicas());
+        awaitReplicas(Map.of(1, 3L, 2, 3L));
         assertEquals(Map.of(), admin.drainedBrokers());
         assertRecords(3);
     }
@@ -167,7 +167,7 @@ class BalanceTest {
         admin.drainBrokers(List.of(3), RUN);
         admin.createTopic(NewTopic.builder("t").partitions(1).build());
         admin.rebalance(RUN);
-        assertEquals(Map.of(1, 1L, 2, 1L), replicas());
+        awaitReplicas(Map.of(1, 1L, 2, 1L));
         admin.cancelDrain(3);
         Cluster.await("a third replica", () -> replicas().size() == 3);
     }
@@ -189,10 +189,15 @@ class BalanceTest {
         assertEquals(Map.of(), admin.drainedBrokers());
 
         assertEquals(0, admin.setReplicationFactor("t", 2, RUN).copies());
-        assertEquals(Map.of(1, 2L, 2, 2L, 3, 2L), replicas());
+        awaitReplicas(Map.of(1, 2L, 2, 2L, 3, 2L));
         admin.addPartitions("t", 4);
         assertEquals(2, cluster.state("t", 3).assignment().size());
         assertRecords(3);
+    }
+
+    /** A command ends when one broker has its result, and the next request may go to another. */
+    private void awaitReplicas(Map<Integer, Long> expected) {
+        Cluster.await("replicas " + expected, () -> replicas().equals(expected));
     }
 
     /** Returns options that run an action at the first progress report. */

@@ -158,9 +158,9 @@ class ReadBarrierTest {
                 ClientConfig.builder().requestTimeout(Duration.ofSeconds(1)).build();
         try (Client impatient = Client.connect(cluster.addresses(), config)) {
             Consumer other = impatient.consumer();
-            String message = assertThrows(NotEnoughReplicasException.class, () -> other.readBarrier(ONLY_FIRST))
-                    .getMessage();
-            assertTrue(message.contains("isrSize=1, minIsr=2"), message);
+            // The time may be up before the new client has reached the leader.
+            Cluster.await("the leader's reason", () -> failureOf(other.readBarrierAsync(ONLY_FIRST)) instanceof NotEnoughReplicasException reason
+                    && reason.getMessage().contains("isrSize=1, minIsr=2"));
         }
         List<CompletableFuture<?>> waiting = new ArrayList<>();
         for (int i = 0; i < 65_536; i++) {

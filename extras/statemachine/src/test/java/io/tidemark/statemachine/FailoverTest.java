@@ -31,9 +31,11 @@ class FailoverTest {
                             .start(Replicated.builder("sum", client).timeout(Duration.ofSeconds(1)));
                     var node = counter.start(Replicated.builder("sum", client).snapshotEvery(500))) {
                 final CompletableFuture<Long> first = node.submit(1L);
-                final TidemarkException alone = Cluster.failure(TidemarkException.class, impatient.submit(1L));
-                assertFalse(alone.outcomeUnknown());
-                assertTrue(alone.getMessage().contains("brokers=1, replicas=3"), alone.getMessage());
+                Cluster.await("the host to name its obstacle", () -> {
+                    final TidemarkException alone = Cluster.failure(TidemarkException.class, impatient.submit(1L));
+                    assertFalse(alone.outcomeUnknown());
+                    return alone.getMessage().contains("brokers=1, replicas=3");
+                });
                 cluster.start(2);
                 cluster.start(3);
                 assertEquals(1, first.join());

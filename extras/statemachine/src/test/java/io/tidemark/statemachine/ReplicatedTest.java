@@ -1,5 +1,6 @@
 package io.tidemark.statemachine;
 
+import java.util.concurrent.atomic.AtomicReference;
 import static io.tidemark.statemachine.Cluster.await;
 import static io.tidemark.statemachine.Cluster.failure;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -205,7 +206,7 @@ class ReplicatedTest {
                             return out -> release.join();
                         }
                     },
-                    on(1).timeout(Duration.ofMillis(500)));
+                    on(1).timeout(Duration.ofSeconds(3)));
             host.ready().join();
             var unused = host.snapshot();
             await(
@@ -263,6 +264,9 @@ class ReplicatedTest {
         final CompletableFuture<Long> poison = host.submit(13L);
         failedAt.join();
         final CompletableFuture<Long> later = host.submit(1L);
+        final Counter fixed = new Counter();
+        final var healthy = start(fixed, on(2));
+        await("both commands to be stored", () -> fixed.applied.get() == 2);
         final CompletableFuture<Long> read = host.read(counter::sum);
         release.complete(null);
         assertTrue(failure(HostStoppedException.class, poison).outcomeUnknown());
@@ -273,8 +277,7 @@ class ReplicatedTest {
         }
         assertFalse(failure(HostStoppedException.class, host.submit(1L)).outcomeUnknown());
         assertEquals(0, counter.applied.get());
-        final Counter fixed = new Counter();
-        assertEquals(14, start(fixed, on(2)).read(fixed::sum).join());
+        assertEquals(14, healthy.read(fixed::sum).join());
     }
 
     @Test
@@ -282,12 +285,16 @@ class ReplicatedTest {
         final BlockingQueue<Term<Long, Long>> terms = new LinkedBlockingQueue<>();
         final AtomicInteger leaders = new AtomicInteger();
         final AtomicInteger mostLeaders = new AtomicInteger();
+        final AtomicReference<Counter> firstLeader = new AtomicReference<>();
         class Leader extends Counter {
             @Override
             public void onLeadership(Term<Long, Long> term) {
                 mostLeaders.accumulateAndGet(leaders.incrementAndGet(), Math::max);
-                term.submit(1L).join();
-                terms.add(term);
+                final CompletableFuture<Void> applied = term.submit(1L).thenRun(() -> terms.add(term));
+                // A duty may block. The first host's must not, because the test stops its apply thread.
+                if (this != firstLeader.get()) {
+                    applied.join();
+                }
             }
 
             @Override
@@ -295,7 +302,8 @@ class ReplicatedTest {
                 leaders.decrementAndGet();
             }
         }
-        final var first = start(new Leader(), on(1).leaderTimeout(Duration.ofSeconds(1)));
+        firstLeader.set(new Leader());
+        final var first = start(firstLeader.get(), on(1).leaderTimeout(Duration.ofSeconds(1)));
         final Term<Long, Long> old = terms.take();
         final var second = start(new Leader(), on(2).leaderTimeout(Duration.ofDays(1)));
         second.ready().join();

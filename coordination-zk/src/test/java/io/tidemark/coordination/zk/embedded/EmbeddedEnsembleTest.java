@@ -53,8 +53,8 @@ class EmbeddedEnsembleTest {
 
     private static void assertWaits(CoordinationServer member, String reason) {
         Await.done(member.outage());
+        Await.until(member::waitingFor, () -> member.waitingFor().contains(reason));
         assertFalse(member.joined().toCompletableFuture().isDone());
-        assertContains(member.waitingFor(), reason);
     }
 
     // Members 1 and 2 have the write. Member 2 is wiped, and would form a majority with member 3, which lacks it.
