@@ -64,18 +64,26 @@ final class EmbeddedClients {
                 config.idleYield().isZero() ? broker.idleYield() : config.idleYield());
     }
 
-    /** Holds no lock while it waits: a callback of one of the clients may be closing the broker too. */
+    /**
+     * Every caller waits for the clients, so that a second does not stop the broker while they flush. The exception is
+     * a callback of one of them, for which the first caller is waiting.
+     */
     void close(boolean isClean) {
         List<TidemarkClient> open;
         synchronized (this) {
+            if (closed && clients.stream().anyMatch(TidemarkClient::isOwnThread)) {
+                return;
+            }
             closed = true;
             open = List.copyOf(clients);
-            clients.clear();
         }
         // An invoked broker makes no progress while its host is in this call.
         if (isClean && broker.threading() == ThreadingMode.DEDICATED) {
             TidemarkClient.drain(open);
         }
         open.forEach(TidemarkClient::stop);
+        synchronized (this) {
+            clients.clear();
+        }
     }
 }

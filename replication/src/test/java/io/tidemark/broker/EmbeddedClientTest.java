@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -172,6 +173,38 @@ class EmbeddedClientTest {
             closed.complete(failure == null);
         });
         assertTrue(closed.join());
+    }
+
+    @Test
+    void shouldDeliverBufferedSendsWhenTwoThreadsCloseTheBroker() throws InterruptedException {
+        Broker broker = cluster.start(1);
+        Client client = broker.client();
+        client.admin().createTopic("t", 1, 1);
+        Producer producer = client.producer();
+        CompletableFuture<Boolean> blocked = new CompletableFuture<>();
+        CompletableFuture<Boolean> release = new CompletableFuture<>();
+        producer.send("t", null, value(0), (position, failure) -> {
+            blocked.complete(true);
+            release.join();
+        });
+        blocked.join();
+        var buffered = producer.send("t", null, value(1));
+        List<Thread> closers = List.of(new Thread(broker::close), new Thread(broker::close));
+        for (Thread closer : closers) {
+            closer.start();
+            Cluster.await(
+                    "the close to wait or end",
+                    () -> !closer.isAlive()
+                            || Arrays.stream(closer.getStackTrace())
+                                    .anyMatch(frame -> frame.getMethodName().equals("drain")));
+        }
+
+        release.complete(true);
+
+        for (Thread closer : closers) {
+            closer.join();
+        }
+        assertEquals(1, buffered.join().offset());
     }
 
     @Test

@@ -232,6 +232,11 @@ public final class TidemarkClient implements Client {
         thread.stop();
     }
 
+    /** Whether the caller is a callback of this client. */
+    public boolean isOwnThread() {
+        return agent.isOwnThread();
+    }
+
     /** Whether the client's thread has ended. */
     public boolean hasStopped() {
         return thread.hasEnded();
