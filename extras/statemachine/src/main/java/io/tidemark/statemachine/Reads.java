@@ -118,17 +118,22 @@ final class Reads {
 
     /** Called by the apply thread between commands. Leaves reads that are confirmed meanwhile for the next call. */
     void serve() {
-        final List<Read<?>> due;
-        synchronized (this) {
-            if (confirmed.isEmpty()) {
+        // One at a time, so that those behind a query that blocks can still expire.
+        for (int left = confirmedCount(); left > 0; left--) {
+            final Read<?> read = takeDue();
+            if (read == null) {
                 return;
             }
-            due = new ArrayList<>(confirmed.size());
-            while (!confirmed.isEmpty() && confirmed.getFirst().barrier <= host.nextOffset) {
-                due.add(confirmed.removeFirst());
-            }
+            read.run();
         }
-        due.forEach(Read::run);
+    }
+
+    private synchronized int confirmedCount() {
+        return confirmed.size();
+    }
+
+    private synchronized @Nullable Read<?> takeDue() {
+        return !confirmed.isEmpty() && confirmed.getFirst().barrier <= host.nextOffset ? confirmed.removeFirst() : null;
     }
 
     void expire(long nowNs) {

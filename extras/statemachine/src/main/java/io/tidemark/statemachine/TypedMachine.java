@@ -45,7 +45,7 @@ final class TypedMachine<C, R> implements StateMachine<byte[], byte[]> {
     void complete(CompletableFuture<R> future, byte @Nullable [] result) {
         try {
             future.complete(result == null ? null : results.decode(result));
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             future.completeExceptionally(
                     new IllegalStateException("the command was applied, but the codec cannot decode its result", e));
         }
