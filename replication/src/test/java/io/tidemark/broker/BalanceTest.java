@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.DrainState;
 import io.tidemark.client.MoveOptions;
@@ -74,7 +75,9 @@ class BalanceTest {
         admin.rebalance(once(() -> admin.deleteTopic("deleted")).withThrottle(1 << 30));
 
         awaitReplicas(Map.of(1, 6L, 2, 6L, 3, 6L, 4, 6L));
-        Cluster.await("even leaders", () -> count(partitions().map(PartitionDescription::leader)).equals(Map.of(1, 2L, 2, 2L, 3, 2L, 4, 2L)));
+        Cluster.await(
+                "even leaders",
+                () -> count(partitions().map(PartitionDescription::leader)).equals(Map.of(1, 2L, 2, 2L, 3, 2L, 4, 2L)));
         assertEquals(OptionalLong.empty(), admin.replicationThrottle());
         assertEquals(List.of(), admin.rebalance(RUN).moves());
         assertRecords(8);
@@ -193,6 +196,19 @@ class BalanceTest {
         admin.addPartitions("t", 4);
         assertEquals(2, cluster.state("t", 3).assignment().size());
         assertRecords(3);
+    }
+
+    @Test
+    void shouldStopWaitingWhenTheClientCloses() {
+        start(2);
+        admin.createTopic("t", 1, 1);
+        write(1, 40);
+
+        var closed = assertThrows(
+                ClientClosedException.class,
+                () -> admin.setReplicationFactor("t", 2, once(client::close).withThrottle(1)));
+
+        assertTrue(closed.outcomeUnknown());
     }
 
     /** A command ends when one broker has its result, and the next request may go to another. */

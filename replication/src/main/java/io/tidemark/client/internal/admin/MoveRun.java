@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.admin;
 
+import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
 import io.tidemark.client.PartitionDescription;
@@ -112,6 +113,8 @@ final class MoveRun {
                 if (advance()) {
                     return progress();
                 }
+            } catch (ClientClosedException closed) {
+                throw closed.withUnknownOutcome();
             } catch (TidemarkException failure) {
                 if (!failure.retriable() || Thread.currentThread().isInterrupted()) {
                     throw failure;
