@@ -84,6 +84,27 @@ class GroupConsumerTest extends ConsumerFixture {
     }
 
     @Test
+    void shouldCloseAConsumerWhoseClientClosesMeanwhile() {
+        Client other = Client.connect(cluster.addresses());
+        Consumer consumer = other.consumer(config().build());
+        consumer.subscribe(List.of("t"), new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+                other.close();
+                events.add("revoked");
+            }
+
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+        });
+        read(consumer, 20);
+
+        consumer.close();
+
+        assertEquals(List.of("revoked"), events);
+    }
+
+    @Test
     void shouldFenceAMemberThatStopsPolling() {
         Consumer stuck = committingMember(config().maxPollInterval(Duration.ofMillis(500)));
         assertFalse(stuck.poll(WAIT).isEmpty());

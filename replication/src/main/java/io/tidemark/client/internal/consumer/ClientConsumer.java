@@ -487,6 +487,8 @@ final class ClientConsumer implements Consumer {
                 waits.clearWakeup();
                 group.release();
             }
+        } catch (ClientClosedException e) {
+            LOG.warn("the client closed during the close of a consumer, whose last commits may not be stored");
         } finally {
             final CompletableFuture<?> done = beginClose("the consumer is closed");
             if (group != null && !context.agent().isOwnThread()) {
