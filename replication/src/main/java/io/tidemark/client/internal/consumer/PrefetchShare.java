@@ -184,6 +184,9 @@ final class PrefetchShare {
             if (forAnotherConsumer) {
                 evictedSincePoll = true;
                 chunks.stopDelivery();
+            } else {
+                // The partition may have been resumed meanwhile, and a poll must then fetch it again.
+                chunks.signal();
             }
         }
     }
