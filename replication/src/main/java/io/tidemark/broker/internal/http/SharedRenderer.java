@@ -23,6 +23,7 @@ final class SharedRenderer {
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(2);
     private static final int PAUSE_PER_RENDER_TIME = 9;
     private static final long READY_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long RESTART_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final ScheduledExecutorService worker;
     private final NanoClock clock;
@@ -30,6 +31,7 @@ final class SharedRenderer {
     private final Supplier<HttpReply> content;
     private CompletableFuture<HttpReply> next = new CompletableFuture<>();
     private int waiting;
+    private long startedNs;
 
     // Used by the worker only.
     private long pauseEndNs;
@@ -46,13 +48,16 @@ final class SharedRenderer {
     }
 
     synchronized CompletionStage<HttpReply> request() {
+        long nowNs = clock.nanoTime();
+        // A failed allocation can lose the task, and a second task does no harm.
+        if (waiting == 0 || nowNs - startedNs > RESTART_NS) {
+            worker.execute(() -> renderAfter(pauseEndNs - clock.nanoTime(), nowNs + READY_WAIT_NS));
+            startedNs = nowNs;
+        }
         if (waiting == WAITING_MAX) {
             return CompletableFuture.completedStage(HttpReply.error(503, "too many requests are waiting; try again"));
         }
-        if (waiting++ == 0) {
-            long readyByNs = clock.nanoTime() + READY_WAIT_NS;
-            worker.execute(() -> renderAfter(pauseEndNs - clock.nanoTime(), readyByNs));
-        }
+        waiting++;
         return next;
     }
 

@@ -64,6 +64,31 @@ class SharedRendererTest {
     }
 
     @Test
+    void shouldStartAgainAfterTheWorkerLostItsTask() {
+        AtomicLong nowNs = new AtomicLong();
+        Thread caller = Thread.currentThread();
+        CompletableFuture<Boolean> failed = new CompletableFuture<>();
+        HttpReply good = HttpReply.of(200, "text/plain", "");
+        SharedRenderer renderer = new SharedRenderer(
+                worker,
+                () -> {
+                    if (Thread.currentThread() != caller && failed.complete(true)) {
+                        throw new OutOfMemoryError("injected");
+                    }
+                    return nowNs.get();
+                },
+                () -> true,
+                () -> good);
+        var first = renderer.request().toCompletableFuture();
+        failed.join();
+
+        nowNs.addAndGet(11_000_000_000L);
+
+        assertSame(good, renderer.request().toCompletableFuture().join());
+        assertSame(good, first.join());
+    }
+
+    @Test
     void shouldRenderEvenIfTheDataIsNeverReady() {
         AtomicLong nowNs = new AtomicLong();
         HttpReply partial = HttpReply.of(200, "text/plain", "");
