@@ -159,8 +159,10 @@ class ReadBarrierTest {
         try (Client impatient = Client.connect(cluster.addresses(), config)) {
             Consumer other = impatient.consumer();
             // The time may be up before the new client has reached the leader.
-            Cluster.await("the leader's reason", () -> failureOf(other.readBarrierAsync(ONLY_FIRST)) instanceof NotEnoughReplicasException reason
-                    && reason.getMessage().contains("isrSize=1, minIsr=2"));
+            Cluster.await(
+                    "the leader's reason",
+                    () -> failureOf(other.readBarrierAsync(ONLY_FIRST)) instanceof NotEnoughReplicasException reason
+                            && reason.getMessage().contains("isrSize=1, minIsr=2"));
         }
         List<CompletableFuture<?>> waiting = new ArrayList<>();
         for (int i = 0; i < 65_536; i++) {

@@ -1,6 +1,5 @@
 package io.tidemark.statemachine;
 
-import java.util.concurrent.atomic.AtomicReference;
 import static io.tidemark.statemachine.Cluster.await;
 import static io.tidemark.statemachine.Cluster.failure;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -34,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
