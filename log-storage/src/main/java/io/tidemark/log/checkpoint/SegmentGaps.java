@@ -1,11 +1,14 @@
 package io.tidemark.log.checkpoint;
 
+import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,6 +18,9 @@ import java.util.regex.Pattern;
  * and its compaction keeps the last batch of each. Kafka's compaction does not, so an import records its end offset.
  */
 public final class SegmentGaps {
+    /** Marks a log that has copied offset gaps from a leader. */
+    public static final String COPIED_GAPS = "tidemark.gaps";
+
     private static final String FILE_NAME = "tidemark.imported";
     private static final Pattern CONTENT = Pattern.compile("version=1\nendOffset=(\\d+)\n");
     /** A replicated batch that is too far ahead for a segment's index starts a segment at its own offset. */
@@ -42,15 +48,32 @@ public final class SegmentGaps {
         return mayLackImportRecord(fileSystem, logDirectory) || isKafkas(fileSystem, logDirectory);
     }
 
+    /**
+     * Whether a batch may start above the end of the batch before it in its segment. Reads files, so call it only for a
+     * gap. Where this is true, a raised base offset still shows: the batch then overlaps whatever follows it.
+     */
+    public static boolean mayBeInsideSegments(FileSystem fileSystem, Path logDirectory) throws IOException {
+        for (final String marker : List.of(COPIED_GAPS, CleanerCheckpoint.FILE_NAME, FILE_NAME)) {
+            if (fileSystem.exists(logDirectory.resolve(marker))) {
+                return true;
+            }
+        }
+        // A first compaction pass that was interrupted leaves no marker, and only the settings rule it out.
+        final Map<String, String> settings = SettingsFile.read(fileSystem, logDirectory);
+        final String policy = settings == null ? null : settings.get(SettingsFile.POLICY);
+        return policy == null || CleanupPolicy.parse(policy).compacts() || !recordsImports(fileSystem, logDirectory);
+    }
+
     /** A cluster's directory may have been imported by a release that did not record it. */
     private static boolean mayLackImportRecord(FileSystem fileSystem, Path logDirectory) throws IOException {
         final String meta = SmallFile.read(fileSystem, logDirectory.resolveSibling(StoreFiles.META));
-        if (meta == null || !meta.contains("cluster.id=")) {
-            return false;
-        }
+        return meta != null && meta.contains("cluster.id=") && !recordsImports(fileSystem, logDirectory);
+    }
+
+    private static boolean recordsImports(FileSystem fileSystem, Path logDirectory) throws IOException {
         final String text = SmallFile.readSealed(fileSystem, logDirectory.resolveSibling(StoreFiles.STATE));
         final StoreState state = text == null ? null : StoreState.parse(text);
-        return state == null || !state.recordsImports();
+        return state != null && state.recordsImports();
     }
 
     private static boolean isKafkas(FileSystem fileSystem, Path logDirectory) throws IOException {

@@ -1,0 +1,44 @@
+package io.tidemark.log.format;
+
+import static java.nio.ByteOrder.BIG_ENDIAN;
+
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+/**
+ * The batch that salvage stores in place of offsets whose records were lost. It has no records, like those that
+ * compaction leaves, so the offsets stay consecutive and Kafka reads the segment. Its first sequence, which has no
+ * other meaning without a producer id, tells it from the others.
+ */
+public final class LostBatch {
+    /** "LOST" in ASCII. */
+    private static final int MARK = 0x4C4F5354;
+
+    private LostBatch() {}
+
+    /** Whether the batch whose header begins at {@code index} stands for lost records. */
+    public static boolean is(DirectBuffer buffer, int index) {
+        return BatchDescriptor.recordCount(buffer, index) == 0
+                && buffer.getInt(index + BatchDescriptor.BASE_SEQUENCE, BIG_ENDIAN) == MARK
+                && buffer.getLong(index + BatchDescriptor.PRODUCER_ID, BIG_ENDIAN) == -1;
+    }
+
+    /** Encodes the batch for the offsets from {@code baseOffset} up to {@code endOffset}, exclusive. */
+    public static byte[] encode(long baseOffset, long endOffset, int leaderEpoch) {
+        final byte[] bytes = new byte[BatchDescriptor.HEADER_LENGTH];
+        final UnsafeBuffer batch = new UnsafeBuffer(bytes);
+        batch.putLong(BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
+        batch.putInt(BatchDescriptor.LENGTH, bytes.length - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
+        batch.putInt(BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
+        batch.putByte(BatchDescriptor.MAGIC, BatchDescriptor.MAGIC_VALUE);
+        batch.putInt(BatchDescriptor.LAST_OFFSET_DELTA, Math.toIntExact(endOffset - 1 - baseOffset), BIG_ENDIAN);
+        batch.putLong(BatchDescriptor.BASE_TIMESTAMP, BatchDescriptor.NO_TIMESTAMP, BIG_ENDIAN);
+        batch.putLong(BatchDescriptor.MAX_TIMESTAMP, BatchDescriptor.NO_TIMESTAMP, BIG_ENDIAN);
+        batch.putLong(BatchDescriptor.PRODUCER_ID, -1, BIG_ENDIAN);
+        batch.putShort(BatchDescriptor.PRODUCER_EPOCH, (short) -1, BIG_ENDIAN);
+        batch.putInt(BatchDescriptor.BASE_SEQUENCE, MARK, BIG_ENDIAN);
+        final int from = BatchDescriptor.ATTRIBUTES;
+        batch.putInt(BatchDescriptor.CRC, new BatchChecksum().sum(batch, from, bytes.length - from), BIG_ENDIAN);
+        return bytes;
+    }
+}
