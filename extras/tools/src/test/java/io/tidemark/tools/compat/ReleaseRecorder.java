@@ -6,6 +6,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.client.Client;
 import io.tidemark.tools.system.Directories;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -16,7 +17,8 @@ import java.util.regex.Pattern;
 final class ReleaseRecorder {
     private static final Pattern API =
             Pattern.compile("io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.\\w+)?"
-                    + "|security|metrics|migration|junit|micrometer)\\.[^.]+|wire\\.ErrorCode)");
+                    + "|coordination\\.zk\\.embedded"
+                    + "|security|metrics|migration|junit|micrometer|statemachine)\\.[^.]+|wire\\.ErrorCode)");
 
     private ReleaseRecorder() {}
 
@@ -24,7 +26,14 @@ final class ReleaseRecorder {
     public static void main(String[] args) throws Exception {
         Path output = Path.of(args[0]);
         if (args.length > 1) {
-            runCluster(output, args[1]);
+            switch (args[1]) {
+                case "embedded" -> runEnsemble(output);
+                case "settings" -> {
+                    SampleSettings.write(output);
+                    kill();
+                }
+                default -> runCluster(output, args[1]);
+            }
             return;
         }
         Path scratch = Files.createTempDirectory("tidemark-release");
@@ -33,6 +42,10 @@ final class ReleaseRecorder {
         Files.write(output.resolve("frames.txt"), SampleFrames.everyMessage());
         for (String sample : List.of("clean", "killed", "zookeeper")) {
             record(scratch.resolve(sample), sample, output.resolve(sample + ".zip"));
+        }
+        for (String sample : List.of("embedded", "settings")) {
+            runChild(scratch.resolve(sample), sample);
+            zip(scratch.resolve(sample), output.resolve(sample + ".zip"));
         }
         Path standalone = Files.createDirectory(scratch.resolve("standalone"));
         SampleStandalone.write(standalone);
@@ -55,7 +68,7 @@ final class ReleaseRecorder {
                         .toList();
     }
 
-    private static void record(Path directory, String sample, Path archive) throws Exception {
+    private static void runChild(Path directory, String sample) throws Exception {
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
@@ -67,7 +80,11 @@ final class ReleaseRecorder {
                         sample)
                 .inheritIO()
                 .start();
-        assertEquals(sample.equals("killed") ? 128 + 9 : 0, child.waitFor());
+        assertEquals(sample.equals("killed") || sample.equals("settings") ? 128 + 9 : 0, child.waitFor());
+    }
+
+    private static void record(Path directory, String sample, Path archive) throws Exception {
+        runChild(directory, sample);
         // Opening a store changes its files, so its entries are listed from a copy.
         zip(directory, archive);
         Path copy = Files.createDirectory(directory.resolveSibling(sample + "-copy"));
@@ -112,13 +129,26 @@ final class ReleaseRecorder {
                             cluster.address(),
                             client.admin().describeTopic(SampleCluster.SINGLE).topicId()));
             if (sample.equals("killed")) {
-                new ProcessBuilder(
-                                "kill",
-                                "-KILL",
-                                Long.toString(ProcessHandle.current().pid()))
-                        .start()
-                        .waitFor();
+                kill();
             }
         }
+    }
+
+    private static void runEnsemble(Path directory) throws IOException {
+        try (SampleEnsemble ensemble = new SampleEnsemble();
+                Client client = ensemble.start(directory)) {
+            SampleCluster.createTopics(client);
+            int count = 1 + SampleCluster.produce(client);
+            SampleMachine.write(client, directory);
+            Files.write(directory.resolve("topics.txt"), SampleCluster.topics(client));
+            Files.write(directory.resolve("records.txt"), SampleCluster.records(client, count));
+        }
+    }
+
+    private static void kill() throws IOException, InterruptedException {
+        new ProcessBuilder(
+                        "kill", "-KILL", Long.toString(ProcessHandle.current().pid()))
+                .start()
+                .waitFor();
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.log.Log;
 import io.tidemark.metadata.MetadataJson;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +28,17 @@ class ReleasedDataTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"FIRST,clean", "FIRST,killed", "FIRST,zookeeper", "SECOND,clean", "SECOND,killed", "SECOND,zookeeper"})
+    @CsvSource({
+        "FIRST,clean",
+        "FIRST,killed",
+        "FIRST,zookeeper",
+        "SECOND,clean",
+        "SECOND,killed",
+        "SECOND,zookeeper",
+        "THIRD,clean",
+        "THIRD,killed",
+        "THIRD,zookeeper"
+    })
     void shouldServeEveryRecordAndAcceptMore(ReleasedFiles release, String sample) throws Exception {
         release.extract(sample, directory);
         List<String> records = expected("records.txt");
@@ -48,7 +59,25 @@ class ReleasedDataTest {
             assertEquals(total, all.size());
             assertTrue(all.containsAll(records));
         }
-        // Replication would hide a replica that was quarantined and fetched again.
+        assertNothingWasQuarantined();
+    }
+
+    @Test
+    void shouldRestoreAStateMachineOnAnEmbeddedZooKeeper() throws IOException {
+        ReleasedFiles.THIRD.extract("embedded", directory);
+        List<String> records = expected("records.txt");
+        try (SampleEnsemble ensemble = new SampleEnsemble();
+                Client client = ensemble.start(directory)) {
+            SampleCluster.awaitFullIsr(client);
+            assertEquals(expected("topics.txt"), SampleCluster.topics(client));
+            assertEquals(records, SampleCluster.records(client, records.size()));
+            SampleMachine.check(client, directory);
+        }
+        assertNothingWasQuarantined();
+    }
+
+    /** Replication would hide a replica that was quarantined and fetched again. */
+    private void assertNothingWasQuarantined() throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             assertEquals(
                     List.of(),
@@ -68,21 +97,35 @@ class ReleasedDataTest {
     }
 
     @Test
-    void shouldOpenStandaloneLogsWithDefaults() throws IOException {
-        ReleasedFiles.SECOND.extract("standalone", directory);
+    void shouldApplyStoredSettingsAfterACloseAndAKill() throws IOException {
+        ReleasedFiles.THIRD.extract("settings", directory);
+        for (String name : SampleSettings.LOGS) {
+            for (int open = 0; open < 2; open++) {
+                try (Log log = Log.open(directory.resolve(name))) {
+                    assertEquals(expected(name + ".txt"), SampleSettings.describe(log), name);
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+    void shouldOpenStandaloneLogsWithDefaults(ReleasedFiles release) throws IOException {
+        release.extract("standalone", directory);
         for (int open = 0; open < 2; open++) {
             assertEquals(expected("logs.txt"), SampleStandalone.describeLogs(directory));
         }
     }
 
-    @Test
-    void shouldAcceptEveryUserOfACredentialsFile() throws IOException {
-        ReleasedFiles.SECOND.extract("standalone", directory);
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+    void shouldAcceptEveryUserOfACredentialsFile(ReleasedFiles release) throws IOException {
+        release.extract("standalone", directory);
         assertEquals(List.of("billing", "zo\u00eb"), SampleStandalone.logIn(directory));
     }
 
     @ParameterizedTest
-    @CsvSource({"FIRST,22", "SECOND,29"})
+    @CsvSource({"FIRST,22", "SECOND,29", "THIRD,31"})
     void shouldDecodeEveryMessage(ReleasedFiles release, int messages) throws Exception {
         List<String> lines = release.lines("frames.txt");
         assertEquals(messages, lines.size());

@@ -10,7 +10,8 @@ import java.util.zip.ZipInputStream;
 /** The files that {@link ReleaseRecorder} wrote with the jars of each release. */
 enum ReleasedFiles {
     FIRST("6fe824b"),
-    SECOND("81ed3083");
+    SECOND("81ed3083"),
+    THIRD("99287f3b");
 
     private final String commit;
 

@@ -166,12 +166,12 @@ final class SampleCluster implements AutoCloseable {
         return lines;
     }
 
-    /** Consumes the uncompacted topics until this many records have arrived; returns a sorted line for each. */
+    /** Consumes the plain topics until this many records have arrived; returns a sorted line for each. */
     static List<String> records(Client client, int count) {
         List<String> lines = new ArrayList<>();
         List<Consumer> consumers = new ArrayList<>();
         for (String topic : client.admin().listTopics()) {
-            if (topic.equals(SampleTable.TOPIC) || topic.startsWith("__")) {
+            if (topic.equals(SampleTable.TOPIC) || topic.startsWith("__") || topic.startsWith(SampleMachine.NAME)) {
                 continue;
             }
             Consumer consumer = client.consumer();

@@ -71,14 +71,20 @@ final class SampleStandalone {
         List<String> lines = new ArrayList<>();
         for (String name : List.of("outbox", "table")) {
             try (Log log = Log.open(directory.resolve(name))) {
-                lines.add(name + " " + log.logStartOffset() + " " + log.logEndOffset() + " "
-                        + new TreeMap<>(log.positions().all()));
-                log.read(log.logStartOffset(), 1000)
-                        .forEach(record -> lines.add(record.offset() + " "
-                                + SampleCluster.text(record.key().orElseThrow()) + " "
-                                + SampleCluster.text(record.value())));
+                lines.addAll(describe(name, log));
             }
         }
+        return lines;
+    }
+
+    /** Returns a line with the label, the bounds and the positions, and a line for each record. */
+    static List<String> describe(String label, Log log) {
+        List<String> lines = new ArrayList<>();
+        lines.add(label + " " + log.logStartOffset() + " " + log.logEndOffset() + " "
+                + new TreeMap<>(log.positions().all()));
+        log.read(log.logStartOffset(), 1000)
+                .forEach(record -> lines.add(record.offset() + " "
+                        + SampleCluster.text(record.key().orElseThrow()) + " " + SampleCluster.text(record.value())));
         return lines;
     }
 

@@ -1,0 +1,61 @@
+package io.tidemark.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Bean;
+
+/** The starter keeps the properties, bean names and public classes of each release. */
+final class ReleasedNamesTest {
+    private static final Pattern PROPERTY = Pattern.compile("\"name\" : \"([^\"]+)\"");
+
+    /** Records the names of the starter on the class path. Takes the release's directory. */
+    public static void main(String[] args) throws IOException {
+        Files.write(Path.of(args[0], "spring.txt"), names());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = "99287f3b")
+    void shouldKeepEveryName(String commit) throws IOException {
+        Set<String> missing = new TreeSet<>(
+                Files.readAllLines(Path.of("../tools/src/test/resources/released", commit, "spring.txt")));
+
+        assertTrue(missing.removeAll(names()));
+        assertEquals(Set.of(), missing, "released API changed; add and deprecate instead, see CONTRIBUTING.md");
+    }
+
+    private static Set<String> names() throws IOException {
+        Set<String> names = new TreeSet<>();
+        // The first such file on the class path is the starter's own.
+        try (InputStream in = PropertyNames.class.getResourceAsStream("/META-INF/spring-configuration-metadata.json")) {
+            PROPERTY.matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8))
+                    .results()
+                    .forEach(property -> names.add("property " + property.group(1)));
+        }
+        for (JavaClass type : new ClassFileImporter()
+                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                .importPackages("io.tidemark.spring")) {
+            if (type.isTopLevelClass() && type.getModifiers().contains(JavaModifier.PUBLIC)) {
+                names.add("class " + type.getName());
+            }
+            type.getMethods().stream()
+                    .filter(method -> method.isAnnotatedWith(Bean.class))
+                    .forEach(method -> names.add("bean " + method.getName()));
+        }
+        return names;
+    }
+}
