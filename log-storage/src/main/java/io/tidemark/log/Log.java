@@ -64,6 +64,9 @@ public final class Log implements AutoCloseable {
     private final LogProducers producers;
     private final LogMaintenance maintenance;
     private final RecoveryReport report;
+    /** Held while the log closes, so that a second close waits. Taken before the locks of the writer and of flushes. */
+    private final Object closeLock = new Object();
+
     private @Nullable LogRunner own;
     private @Nullable LogPositions positions;
 
@@ -74,7 +77,7 @@ public final class Log implements AutoCloseable {
         records = new RecordAppender(state, appender);
         reader = new LogReader(state);
         truncation = new LogTruncation(state);
-        flusher = new LogFlusher(state);
+        flusher = new LogFlusher(state, appender);
         retention = new LogRetention(state);
         ownership = new WriterGuard(state.partition(), isShared, appender::release);
         producers = new LogProducers(state, reader);
@@ -142,7 +145,7 @@ public final class Log implements AutoCloseable {
     }
 
     void own(LogRunner maintenance) {
-        positions = new LogPositions(this, state);
+        positions = new LogPositions(this, state, flusher);
         lowerPositions();
         own = maintenance;
     }
@@ -477,8 +480,8 @@ public final class Log implements AutoCloseable {
 
     /**
      * Makes an {@link LogDurability#FSYNCED} log buffer appends until {@link #releaseAppends()}, so that one write
-     * covers many batches. Buffered batches are invisible to readers and fail together if the write fails. Has no
-     * effect on other logs. Owner thread only.
+     * covers many batches. Buffered batches are invisible to readers and fail together if the write fails. A flush on any
+     * thread writes them early, and the hold continues. Has no effect on other logs. Owner thread only.
      */
     public void holdAppends() {
         ownership.enter();
@@ -634,7 +637,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Flushes the log to disk up to its current end offset. Thread-safe; blocks.
+     * Flushes the log to disk, with every earlier append, also a {@linkplain #holdAppends held} one. Thread-safe; blocks.
      *
      * @throws StorageException if the log has failed; recent writes may not be durable
      */
@@ -781,43 +784,77 @@ public final class Log implements AutoCloseable {
     /**
      * Flushes the log, trims preallocated space, writes the indexes and epoch history, and releases files and mappings.
      * Existing leases remain valid. Waits for an append in progress; later appends are rejected. Thread-safe and
-     * idempotent.
+     * idempotent: every call returns only when the log can be opened again, even if the thread is interrupted.
      *
      * @throws StorageException if not everything could be made durable; the log is closed nevertheless
      */
     @Override
     public void close() {
+        if (Thread.holdsLock(closeLock)) {
+            // A callback of this thread's own close, which cannot be waited for.
+            return;
+        }
         final LogRunner alone = own;
-        if (alone != null) {
-            alone.stop();
+        if (alone == null) {
+            closeFiles();
+            return;
         }
-        final StorageException problem;
-        ownership.enterToClose();
+        alone.stop();
         try {
-            synchronized (state.flushLock()) {
-                if (state.isClosed()) {
-                    return;
-                }
-                state.markClosed();
-                problem = maintenance.finish();
+            closeFiles();
+        } catch (final RuntimeException | Error e) {
+            try {
+                closeStore(alone);
+            } catch (final StorageException suppressed) {
+                e.addSuppressed(suppressed);
             }
-        } finally {
-            ownership.exitClosed();
+            throw e;
         }
+        closeStore(alone);
+    }
+
+    private void closeStore(LogRunner alone) {
+        positions().close();
+        alone.closeStore();
+    }
+
+    private void closeFiles() {
+        synchronized (closeLock) {
+            if (state.isClosed()) {
+                return;
+            }
+            final StorageException problem;
+            ownership.enterToClose();
+            try {
+                synchronized (state.flushLock()) {
+                    state.markClosed();
+                    problem = maintenance.finish();
+                }
+            } finally {
+                ownership.exitClosed();
+                announceClosed();
+            }
+            if (problem != null) {
+                throw problem;
+            }
+        }
+    }
+
+    private void announceClosed() {
         state.signal().published();
         state.callbacks().closed(this);
-        if (alone != null) {
-            positions().closeStore(alone);
-        }
-        if (problem != null) {
-            throw problem;
-        }
     }
 
     /** Releases files and mappings without writing anything, like a process crash. Waits for an append in progress. */
     void abandon() throws IOException {
-        maintenance.abandon();
-        state.signal().published();
-        state.callbacks().closed(this);
+        synchronized (closeLock) {
+            if (!state.isClosed()) {
+                try {
+                    maintenance.abandon();
+                } finally {
+                    announceClosed();
+                }
+            }
+        }
     }
 }

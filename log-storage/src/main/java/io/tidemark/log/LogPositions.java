@@ -3,7 +3,7 @@ package io.tidemark.log;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.TruncationHistory;
-import io.tidemark.log.core.LogRunner;
+import io.tidemark.log.core.LogFlusher;
 import io.tidemark.log.core.LogState;
 import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.io.FileSystem;
@@ -32,6 +32,7 @@ public final class LogPositions {
 
     private final Log log;
     private final LogState state;
+    private final LogFlusher flusher;
     private final Path directory;
     private final PositionsFile file;
     private final Object lock = new Object();
@@ -40,7 +41,8 @@ public final class LogPositions {
     /** After a failed write, a power failure may leave either the old file or the new one. */
     private boolean isUncertain;
 
-    LogPositions(Log log, LogState state) {
+    LogPositions(Log log, LogState state, LogFlusher flusher) {
+        this.flusher = flusher;
         this.log = log;
         this.state = state;
         directory = state.files().directory().resolveSibling("");
@@ -86,6 +88,7 @@ public final class LogPositions {
         synchronized (lock) {
             final Map<String, Long> positions = read();
             requireNotTruncated(name, offset);
+            flusher.writeHeldBelow(offset);
             final long end = log.logEndOffset();
             if (offset > end) {
                 throw new OffsetOutOfRangeException(log.partition().toString(), offset, log.logStartOffset(), end);
@@ -197,10 +200,10 @@ public final class LogPositions {
         }
     }
 
-    /** Waits for a write in progress, which must not outlast the directory lock, and then closes the store. */
-    void closeStore(LogRunner runner) {
+    /** Waits for a write in progress, which must not outlast the directory lock. The log is closed. */
+    void close() {
         synchronized (lock) {
-            runner.closeStore();
+            tails.clear();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.core.Internals;
 import io.tidemark.log.core.StoreClock;
@@ -96,7 +97,12 @@ public final class LogStore implements AutoCloseable {
     /** Held during a maintenance cycle, so that close cannot unlock the directory while one is running. */
     private final Object maintenanceLock = new Object();
 
+    /** Shared while a log is being opened, so that close can wait for that. */
+    private final ReentrantReadWriteLock opening = new ReentrantReadWriteLock();
+
     private volatile boolean closed;
+    /** Whether a thread has begun to release the directory. Guarded by {@code maintenanceLock}. */
+    private boolean isReleased;
 
     private LogStore(
             Path directory,
@@ -296,7 +302,9 @@ public final class LogStore implements AutoCloseable {
         if (!busy.add(tp)) {
             throw new IllegalStateException("log is being opened: log=" + tp + "; open it once");
         }
+        opening.readLock().lock();
         try {
+            requireOpen();
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
@@ -311,6 +319,7 @@ public final class LogStore implements AutoCloseable {
         } catch (final IOException e) {
             throw failed("log cannot be opened: log=" + tp, e);
         } finally {
+            opening.readLock().unlock();
             busy.remove(tp);
         }
     }
@@ -572,6 +581,7 @@ public final class LogStore implements AutoCloseable {
         }
         try {
             synchronized (maintenanceLock) {
+                requireOpen();
                 return removal.remove(tp, topicId, logs.get(tp), suffix);
             }
         } catch (final IOException e) {
@@ -657,7 +667,9 @@ public final class LogStore implements AutoCloseable {
     public int maintain() {
         synchronized (maintenanceLock) {
             clock.observe();
-            return closed ? 0 : maintenance.run(logs, memory, clock.nowMs()) + cleaner.run(logs.all(), clock.nowMs());
+            final int work = closed ? 0 : maintenance.run(logs, memory, clock.nowMs());
+            // A listener may have closed the store.
+            return closed ? work : work + cleaner.run(logs.all(), clock.nowMs());
         }
     }
 
@@ -671,20 +683,33 @@ public final class LogStore implements AutoCloseable {
 
     /**
      * Closes all logs, writes the recovery points, and last of all the clean shutdown marker, unless anything failed.
-     * Idempotent.
+     * Idempotent: every call returns only when the directory is free, even if the thread is interrupted.
      *
      * @throws StorageException if not everything could be made durable; everything is released nevertheless
      */
     @Override
     public void close() {
-        synchronized (this) {
-            if (closed) {
-                return;
-            }
-            closed = true;
+        release(this::closeAll);
+    }
+
+    /** The first thread to get the monitor does the work, so a listener never waits for a close that waits for it. */
+    @SuppressWarnings("try") // Only the closing matters.
+    private void release(Runnable work) {
+        closed = true;
+        if (opening.getReadHoldCount() == 0) {
+            opening.writeLock().lock();
+            opening.writeLock().unlock();
         }
         synchronized (maintenanceLock) {
-            closeAll();
+            if (isReleased) {
+                return;
+            }
+            isReleased = true;
+            try (Closeable unused = lock) {
+                work.run();
+            } catch (final IOException e) {
+                throw failed("lock cannot be released", e);
+            }
         }
     }
 
@@ -705,11 +730,6 @@ public final class LogStore implements AutoCloseable {
         } catch (final IOException e) {
             problem = failed("data directory cannot be closed cleanly", e);
         }
-        try {
-            lock.close();
-        } catch (final IOException e) {
-            problem = failed("lock cannot be released", e);
-        }
         if (problem != null) {
             throw problem;
         }
@@ -717,26 +737,28 @@ public final class LogStore implements AutoCloseable {
 
     /**
      * Releases the directory without flushing or writing anything, so that the next start sees an unclean shutdown.
-     * Simulates a process crash for tests and demos. Writers must have stopped. Has no effect after {@link #close}.
+     * Simulates a process crash for tests and demos. Writers must have stopped. Waits for a maintenance cycle or a
+     * {@link #close} in progress, and has no effect after a close.
      *
      * @throws StorageException if a file or the lock cannot be released
      */
     public void abandon() {
-        synchronized (this) {
-            if (closed) {
-                return;
-            }
-            closed = true;
-        }
+        release(this::abandonAll);
+    }
+
+    private void abandonAll() {
         storeMetadata.markUnclean();
-        try {
-            for (final Log log : logs.all()) {
+        IOException problem = null;
+        for (final Log log : logs.all()) {
+            try {
                 log.abandon();
+            } catch (final IOException e) {
+                problem = e;
             }
-            cleaner.stop(false);
-            lock.close();
-        } catch (final IOException e) {
-            throw failed("data directory cannot be abandoned", e);
+        }
+        cleaner.stop(false);
+        if (problem != null) {
+            throw failed("data directory cannot be abandoned", problem);
         }
     }
 }

@@ -114,7 +114,6 @@ class DurabilityTest {
             log.startEpoch(3);
             assertEquals(1, log.logEndOffset());
             assertEquals(lines(0, 1), records(log, 0));
-            assertThrows(IllegalArgumentException.class, () -> log.flush(20));
             fileSystem.heal();
             fileSystem.failNth(Call.WRITE, 2, new IOException("written by more than one call"));
             log.releaseAppends();

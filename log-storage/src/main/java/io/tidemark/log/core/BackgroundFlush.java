@@ -189,7 +189,7 @@ public final class BackgroundFlush {
     private void failUnlessClosed(Throwable cause) {
         synchronized (state.flushLock()) {
             if (!state.isClosed()) {
-                state.fail("log cannot be flushed to disk", cause);
+                state.failInBackground("log cannot be flushed to disk", cause);
             }
         }
     }

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates and appends batches. All validation precedes the first write. The order is then: write, read back, index,
- * segment size, log end; the last three are release stores paired with readers' acquire loads. Owner thread only.
+ * segment size, log end; the last three are release stores paired with readers' acquire loads. Owner thread only,
+ * unless stated otherwise. During a hold, the owner stores under {@code holdLock}, so that any thread can flush.
  */
 public final class LogAppender {
     private static final String GAP_MARKER = "tidemark.gaps";
@@ -44,13 +45,17 @@ public final class LogAppender {
     private final AppendTimeStamp stamp = new AppendTimeStamp();
     private final boolean isGathering;
     private AppendRules configured;
-    private boolean isHeld;
+    /** Taken after the flush lock. */
+    private final Object holdLock = new Object();
+    /** Written under {@code holdLock}. */
+    private volatile boolean isHeld;
+
     private boolean hasGapMarker;
     private long appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
     /** The length of the last batch that found no space, or 0 once there is space for it. */
     private int rejectedLength;
     /** The log end including buffered batches; {@link Log#NO_OFFSET} if there are none. */
-    private long gatheredEnd = Log.NO_OFFSET;
+    private volatile long gatheredEnd = Log.NO_OFFSET;
 
     public LogAppender(LogState state) {
         this.state = state;
@@ -62,9 +67,10 @@ public final class LogAppender {
                 state.config().timestampDifferenceMax());
     }
 
-    /** Returns the next offset, counting buffered batches. */
+    /** Returns the next offset, counting buffered batches. Thread-safe. */
     public long end() {
-        return gatheredEnd == Log.NO_OFFSET ? state.view().endOffset() : gatheredEnd;
+        final long gathered = gatheredEnd;
+        return gathered == Log.NO_OFFSET ? state.view().endOffset() : gathered;
     }
 
     public long lastAppendTimeMs() {
@@ -73,16 +79,44 @@ public final class LogAppender {
 
     /** Buffers appends until {@link #release}, if the durability mode supports it. */
     public void hold() {
-        isHeld = isGathering;
+        synchronized (holdLock) {
+            isHeld = isGathering;
+        }
     }
 
     public void release() {
-        isHeld = false;
-        settle();
+        synchronized (holdLock) {
+            isHeld = false;
+            writeGathered();
+        }
+    }
+
+    /** Writes the batches of a hold, which continues. Thread-safe. */
+    public void writeHeld() {
+        if (gatheredEnd != Log.NO_OFFSET) {
+            synchronized (holdLock) {
+                if (isHeld) {
+                    writeGathered();
+                }
+            }
+        }
+    }
+
+    /** Ends a hold without writing, so that no other thread writes to files that are about to be closed. */
+    void abandon() {
+        synchronized (holdLock) {
+            isHeld = false;
+        }
     }
 
     /** Writes any buffered batches. Call before any other change to the log end. */
     public void settle() {
+        synchronized (holdLock) {
+            writeGathered();
+        }
+    }
+
+    private void writeGathered() {
         final SegmentWriter writer = state.writer();
         if (gatheredEnd == Log.NO_OFFSET || writer == null) {
             return;
@@ -293,6 +327,16 @@ public final class LogAppender {
     }
 
     private void store(DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
+        if (!isHeld) {
+            storeBatch(batch, index, length, baseOffset, leaderEpoch, isStamped);
+            return;
+        }
+        synchronized (holdLock) {
+            storeBatch(batch, index, length, baseOffset, leaderEpoch, isStamped);
+        }
+    }
+
+    private void storeBatch(DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
         final long lastOffset =
                 baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
         boolean isChanging = true;
@@ -312,7 +356,7 @@ public final class LogAppender {
             }
             gatheredEnd = lastOffset + 1;
             if (!isHeld || writer.gatheredBytes() >= GATHERED_MAX) {
-                settle();
+                writeGathered();
             }
         } catch (final NoSpaceException e) {
             rejectedLength = length;
@@ -352,7 +396,9 @@ public final class LogAppender {
             return false;
         }
         try {
-            writerFor(rejectedLength, end(), end()).reserve(rejectedLength);
+            synchronized (holdLock) {
+                writerFor(rejectedLength, end(), end()).reserve(rejectedLength);
+            }
             rejectedLength = 0;
             return true;
         } catch (final NoSpaceException | NoDescriptorException e) {

@@ -19,17 +19,20 @@ public final class LogFlusher {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
     private final LogState state;
+    private final LogAppender appender;
     private final GroupCommit group;
     private long unforcedSinceMs = UNKNOWN;
     private long epochsDueMs = UNKNOWN;
 
-    public LogFlusher(LogState state) {
+    public LogFlusher(LogState state, LogAppender appender) {
+        this.appender = appender;
         this.state = state;
         this.group = new GroupCommit(state);
     }
 
     /** Flushes up to an exclusive offset. Concurrent callers share one fsync. */
     public void flush(long upToOffset) {
+        writeHeldBelow(upToOffset);
         final long end = state.view().endOffset();
         if (upToOffset > end) {
             throw new IllegalArgumentException("offset to flush is above the log's end: log=" + state.partition()
@@ -38,8 +41,16 @@ public final class LogFlusher {
         flushInGroup(upToOffset);
     }
 
+    /** Writes the held batches if an exclusive offset is above the visible end. */
+    public void writeHeldBelow(long offset) {
+        if (offset > state.view().endOffset()) {
+            appender.writeHeld();
+        }
+    }
+
     /** Flushes the records appended before the call, except those that a concurrent truncation removes. */
     public void flush() {
+        appender.writeHeld();
         flushInGroup(state.view().endOffset());
     }
 
@@ -145,7 +156,7 @@ public final class LogFlusher {
     }
 
     private int flushDue(long nowMs) throws IOException {
-        final long unforced = state.view().endOffset() - state.flushedOffset();
+        final long unforced = appender.end() - state.flushedOffset();
         if (unforced <= 0) {
             unforcedSinceMs = UNKNOWN;
             return 0;
@@ -157,6 +168,7 @@ public final class LogFlusher {
                 && nowMs - unforcedSinceMs < state.config().flushInterval().toMillis()) {
             return 0;
         }
+        appender.writeHeld();
         synchronized (state.flushLock()) {
             final int forced = state.isClosed() || state.isFailed() ? 0 : forceOrFail();
             unforcedSinceMs = UNKNOWN;
@@ -231,6 +243,7 @@ public final class LogFlusher {
 
     /** Releases all mappings and files; leases remain valid. */
     void retireAll() throws IOException {
+        appender.abandon();
         final SegmentWriter writer = state.writer();
         if (writer != null) {
             writer.abandon();

@@ -91,7 +91,7 @@ public final class LogMaintenance {
     }
 
     public void fail(Throwable cause) {
-        state.fail("maintenance failed", cause);
+        state.failInBackground("maintenance failed", cause);
     }
 
     /** Writes the cause of the log's failure to the platform logger. */
@@ -271,8 +271,9 @@ public final class LogMaintenance {
                 settings.finish();
             } else {
                 FailureMarker.write(state.files());
+                problem = state.isStandalone() && appender.end() > state.flushedOffset() ? state.unreportedFailure() : null;
             }
-        } catch (final IOException | StorageException | InternalError e) {
+        } catch (final IOException | RuntimeException | Error e) {
             problem = state.fail("log cannot be closed cleanly", e);
         }
         try {

@@ -83,6 +83,8 @@ public final class LogState {
     private volatile boolean parked;
     /** Why the log failed permanently; null while it has not. */
     private volatile @Nullable Throwable failure;
+    /** Whether the log failed in the background, and no call has thrown for that yet. */
+    private volatile boolean isFailureUnreported;
     /** A snapshot of the producers that is to be written; null when there is none. */
     private final AtomicReference<@Nullable ProducerSnapshot> pendingSnapshot = new AtomicReference<>();
     /** Offset of the newest snapshot read, scheduled or written, or {@link Log#NO_OFFSET}. */
@@ -126,6 +128,7 @@ public final class LogState {
     public void requireWritable() {
         final Throwable cause = failure;
         if (cause != null) {
+            isFailureUnreported = false;
             throw new StorageException(
                     "log has failed and rejects writes: log=" + partition + ", directory=" + logDir.directory()
                             + "; see the cause, check the disk, then close and open the log again",
@@ -162,6 +165,26 @@ public final class LogState {
             callbacks().failed();
         }
         return error;
+    }
+
+    /** Fails the log where there is no caller to throw to. */
+    @SuppressWarnings("ReferenceEquality")
+    void failInBackground(String what, Throwable cause) {
+        if (failure == null || failure == cause) {
+            isFailureUnreported = true;
+        }
+        fail(what, cause);
+    }
+
+    /** Returns the error for a close after a failure that no caller has seen, or null. */
+    @Nullable
+    StorageException unreportedFailure() {
+        return isFailureUnreported
+                ? new StorageException(
+                        "log had failed before it was closed, so records may be lost: log=" + partition + ", directory="
+                                + logDir.directory() + "; see the cause, check the disk, then open the log again",
+                        failure)
+                : null;
     }
 
     /**

@@ -195,7 +195,7 @@ public final class StandaloneLogRunner implements LogRunner {
 
     private static void join(@Nullable Thread started) {
         boolean isInterrupted = false;
-        while (started != null && started.isAlive()) {
+        while (started != null && started != Thread.currentThread() && started.isAlive()) {
             try {
                 started.join();
             } catch (final InterruptedException e) {
