@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * the active segment. The next append does this; an owner that may be idle for long should call {@link #doOwnerWork()}
  * when {@link #hasOwnerWork()} is true.
  *
- * <p><b>Errors.</b> After a failed write or fsync the log rejects writes until it is reopened (see {@link
+ * <p><b>Errors.</b> After a failed write or fsync, and within a {@linkplain LogStoreConfig#checkpointInterval() checkpoint
+ * interval} after its files were deleted or replaced, the log rejects writes until it is reopened (see {@link
  * #isFailed()}). A full disk does not fail the log; see {@link DiskFullException}.
  *
  * <p><b>Cost.</b> An append is one copy and a checksum; a read is a lookup. Neither allocates.
@@ -211,7 +212,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Returns whether the log rejects writes because a write or fsync failed.
+     * Returns whether the log rejects writes because a write or fsync failed, or its files were deleted or replaced.
      *
      * @return true until the log is closed and opened again
      */
@@ -448,7 +449,7 @@ public final class Log implements AutoCloseable {
         LogState.requireOffset(offset);
         ownership.enter();
         try {
-            appender.settle();
+            settleForTruncation();
             final long end = truncation.truncateTo(offset);
             lowerPositions();
             state.callbacks().sizeLimit().invalidate();
@@ -456,6 +457,12 @@ public final class Log implements AutoCloseable {
         } finally {
             ownership.exit();
         }
+    }
+
+    private void settleForTruncation() {
+        state.requireWritable();
+        state.fileCheck().requireActive();
+        appender.settle();
     }
 
     /**
@@ -469,7 +476,7 @@ public final class Log implements AutoCloseable {
         LogState.requireOffset(offset);
         ownership.enter();
         try {
-            appender.settle();
+            settleForTruncation();
             truncation.restartAt(offset);
             state.callbacks().sizeLimit().invalidate();
             lowerPositions();

@@ -1,5 +1,8 @@
 package io.tidemark.log;
 
+import java.util.LinkedHashSet;
+import io.tidemark.log.io.internal.StoreFileSystem;
+import io.tidemark.log.io.internal.DirectoryOwnership;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.core.Internals;
@@ -78,7 +81,7 @@ public final class LogStore implements AutoCloseable {
 
     private final Path directory;
     private final FileSystem fileSystem;
-    private final Closeable lock;
+    private final DirectoryOwnership lock;
     private final DeferredFileCleanup cleanup = new DeferredFileCleanup();
     private final LogDirectories directories;
     private final StoreMetadata storeMetadata;
@@ -110,7 +113,7 @@ public final class LogStore implements AutoCloseable {
             FileSystem fileSystem,
             EpochClock epochClock,
             NanoClock nanoClock,
-            Closeable lock)
+            DirectoryOwnership lock)
             throws IOException {
         this.directory = directory;
         this.fileSystem = fileSystem;
@@ -126,7 +129,7 @@ public final class LogStore implements AutoCloseable {
         final OpenWriters writers = new OpenWriters(config, fileSystem);
         this.cleaner = new StoreCleaner(config);
         this.listeners = new StoreListeners(logs, storeMetadata, writers, this::compact, config.bytesMax());
-        final StoreContext context = new StoreContext(listeners, cleanup, reserve, clock);
+        final StoreContext context = new StoreContext(listeners, cleanup, reserve, clock, lock, config.checkpointInterval().toMillis());
         this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
         this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
@@ -169,9 +172,9 @@ public final class LogStore implements AutoCloseable {
         Objects.requireNonNull(nanoClock, "nanoClock");
         JvmFlags.require();
         final FileSystem files = WindowsFileSystem.adapt(fileSystem);
-        final Closeable lock = StoreLock.take(files, dir);
+        final DirectoryOwnership lock = StoreLock.take(files, dir);
         try {
-            final LogStore store = new LogStore(dir, config, files, epochClock, nanoClock, lock);
+            final LogStore store = new LogStore(dir, config, new StoreFileSystem(files, lock), epochClock, nanoClock, lock);
             store.removal.cleanUpAtStartup();
             return store;
         } catch (final IOException | StorageException e) {
@@ -309,9 +312,7 @@ public final class LogStore implements AutoCloseable {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
             final Log log = loader.open(tp, topicId, config, use);
-            if (storesSettings) {
-                applyStoredSettings(log);
-            }
+            finishOpening(log, storesSettings);
             logs.add(log);
             storeMetadata.logOpened(log);
             listeners.sizeLimit().invalidate();
@@ -324,9 +325,12 @@ public final class LogStore implements AutoCloseable {
         }
     }
 
-    private void applyStoredSettings(Log log) throws IOException {
+    private void finishOpening(Log log, boolean storesSettings) throws IOException {
         try {
-            log.maintenance().settings().open(!log.partition().equals(StandaloneLogRunner.STANDALONE));
+            log.maintenance().claimFiles();
+            if (storesSettings) {
+                log.maintenance().settings().open(!log.partition().equals(StandaloneLogRunner.STANDALONE));
+            }
         } catch (final IOException | RuntimeException e) {
             storeMetadata.logOpened(log);
             try {
@@ -724,9 +728,15 @@ public final class LogStore implements AutoCloseable {
             }
         }
         try {
-            cleanup.finish();
-            clock.observe();
-            storeMetadata.close(directories.existing());
+            // The logs have reported a lost data directory, and nothing may be written to it.
+            if (!lock.hasEnded()) {
+                cleanup.finish();
+                clock.observe();
+                // The recovery point of a log that lost its directory stays, as evidence for the next open.
+                final Set<TopicPartition> known = new LinkedHashSet<>(directories.existing());
+                known.addAll(listeners.failedLogs());
+                storeMetadata.close(List.copyOf(known));
+            }
         } catch (final IOException e) {
             problem = failed("data directory cannot be closed cleanly", e);
         }

@@ -424,7 +424,9 @@ public final class LogAppender {
         }
         if (writer == null) {
             state.callbacks().writerOpens();
+            state.fileCheck().requireActive();
             writer = writerOf(state.view().active(), state.view().active().size() == 0 ? length : 0);
+            state.fileCheck().track(writer.segment());
             state.setWriter(writer);
         }
         // A replicated batch may follow a gap, which recovery would mistake for a lost file if it lay between segments.
@@ -458,6 +460,7 @@ public final class LogAppender {
      * immediately, so recovery can treat an untrimmed non-final segment as evidence of data loss.
      */
     private SegmentWriter roll(SegmentWriter old, int length, long baseOffset) throws IOException {
+        state.fileCheck().requireActive();
         final Segment segment = Segment.empty(state.files(), baseOffset);
         final FileSystem fileSystem = state.files().fileSystem();
         SegmentWriter writer = null;
@@ -518,6 +521,7 @@ public final class LogAppender {
         if (writer == null || state.flushedOffset() < state.view().endOffset()) {
             return 0;
         }
+        state.fileCheck().requireActive();
         writer.stop();
         writer.segment().unpin();
         state.setWriter(null);
@@ -532,6 +536,7 @@ public final class LogAppender {
         if (active.size() == 0) {
             return 0;
         }
+        state.fileCheck().requireActive();
         final Segment segment = Segment.empty(state.files(), view.endOffset());
         state.files().fileSystem().open(segment.path(), OpenMode.CREATE_NEW).close();
         final SegmentWriter writer = state.writer();

@@ -57,13 +57,14 @@ public final class LogFlusher {
     private void flushInGroup(long upToOffset) {
         if (upToOffset <= state.flushedOffset() || !group.join(upToOffset)) {
             state.requireWritable();
-            return;
+        } else {
+            try {
+                flushAsLeader(upToOffset);
+            } finally {
+                group.finish();
+            }
         }
-        try {
-            flushAsLeader(upToOffset);
-        } finally {
-            group.finish();
-        }
+        state.fileCheck().checkAtFlush();
     }
 
     private void flushAsLeader(long upToOffset) {
@@ -244,6 +245,7 @@ public final class LogFlusher {
     /** Releases all mappings and files; leases remain valid. */
     void retireAll() throws IOException {
         appender.abandon();
+        state.fileCheck().end();
         final SegmentWriter writer = state.writer();
         if (writer != null) {
             writer.abandon();

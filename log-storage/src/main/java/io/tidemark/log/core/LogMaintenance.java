@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.segment.Segment;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
@@ -48,6 +49,24 @@ public final class LogMaintenance {
 
     public static LogMaintenance of(Log log) {
         return Internals.get().maintenance(log);
+    }
+
+    /** Claims the files of the log once it has been opened. Called by the opening thread. */
+    public void claimFiles() throws IOException {
+        state.fileCheck().begin();
+    }
+
+    /** Checks, if that is due, that the log still has its files, with a limit on the closed segments to look at. */
+    public void checkFiles(long nowMs, int closedSegmentsMax) {
+        final LogFileCheck files = state.fileCheck();
+        if (!files.pollDue(nowMs) || state.isClosed() || state.isFailed()) {
+            return;
+        }
+        files.check(nowMs);
+        final Segment gone = state.isFailed() ? null : files.findMissing(closedSegmentsMax);
+        if (gone != null && state.callbacks().mustFail(log, LogFileCheck.missing(gone))) {
+            state.failInBackground("log is corrupt", LogFileCheck.missing(gone));
+        }
     }
 
     public int run(long nowMs) throws IOException {
@@ -263,15 +282,21 @@ public final class LogMaintenance {
     public @Nullable StorageException finish() {
         StorageException problem = null;
         try {
+            final boolean hadFailed = state.isFailed();
+            state.fileCheck().checkAtClose();
             if (!state.isFailed()) {
                 appender.settle();
                 Internals.get().writeSnapshot(log.producers());
                 flusher.finish();
                 cleaner.createCheckpoint();
                 settings.finish();
+                // The close stays clean, so that the next open also finds that the log has shrunk.
+                final Segment gone = state.fileCheck().findMissing(state.view().segmentCount());
+                problem = gone == null ? null : LogFileCheck.missing(gone);
             } else {
                 FailureMarker.write(state.files());
-                problem = state.isStandalone() && appender.end() > state.flushedOffset() ? state.unreportedFailure() : null;
+                final boolean mayHaveLost = state.fileCheck().hasFoundLoss() || appender.end() > state.flushedOffset();
+ problem = !hadFailed || (state.isStandalone() && mayHaveLost) ? state.unreportedFailure() : null;
             }
         } catch (final IOException | RuntimeException | Error e) {
             problem = state.fail("log cannot be closed cleanly", e);

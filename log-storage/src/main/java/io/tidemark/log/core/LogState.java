@@ -45,6 +45,7 @@ public final class LogState {
     private final SegmentDirectory logDir;
     private final EpochHistory history;
     private final DirectorySync directorySync;
+    private final LogFileCheck fileCheck;
     private final Object flushLock = new Object();
     private final Object viewLock = new Object();
     /** Records at or above this offset must not be deleted. */
@@ -118,6 +119,7 @@ public final class LogState {
         this.retentionLimit = retentionLimit;
         this.history = new EpochHistory(logDir);
         this.directorySync = new DirectorySync(logDir.fileSystem(), logDir.directory());
+        this.fileCheck = new LogFileCheck(this, host);
         this.view = recovered.view();
         this.recoveredEnd = recovered.view().endOffset();
         this.epochs = recovered.epochs();
@@ -284,6 +286,10 @@ public final class LogState {
 
     public DirectorySync directorySync() {
         return directorySync;
+    }
+
+    public LogFileCheck fileCheck() {
+        return fileCheck;
     }
 
     public Object flushLock() {
@@ -472,6 +478,7 @@ public final class LogState {
 
     /** Publishes a new active segment. */
     void roll(Segment active) {
+        fileCheck.track(active);
         synchronized (viewLock) {
             view = view.rolled(active);
             changed.set();
@@ -480,6 +487,7 @@ public final class LogState {
 
     /** Publishes the view that results from a truncation. */
     void replaceView(LogView truncated) {
+        fileCheck.track(truncated.active());
         synchronized (viewLock) {
             truncationHistory = truncationHistory.with(truncated.endOffset());
             view = truncated;

@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import org.jspecify.annotations.Nullable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -136,6 +137,28 @@ public interface FileSystem {
      */
     default long statusChangedMs(Path path) {
         return 0;
+    }
+
+    /**
+     * Identifies the file or directory that a path leads to, so that a store notices when it is replaced. The default
+     * tells only whether it exists.
+     *
+     * @param path the path of the file or directory
+     * @return a value that is equal for the same file, at least while it is open; null if there is none
+     * @throws IOException if it cannot be determined
+     */
+    default @Nullable Object fileKey(Path path) throws IOException {
+        return exists(path) ? Boolean.TRUE : null;
+    }
+
+    /**
+     * Tests whether a {@linkplain #fileKey key} also stays the same while the file is not open.
+     *
+     * @param directory an existing directory
+     * @return true by default
+     */
+    default boolean hasStableFileKeys(Path directory) {
+        return true;
     }
 
     /**

@@ -1,5 +1,8 @@
 package io.tidemark.log.io;
 
+import java.util.Objects;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.NoSuchFileException;
 import io.tidemark.log.io.internal.LockFile;
 import java.io.Closeable;
 import java.io.File;
@@ -31,6 +34,10 @@ public final class SystemFileSystem implements FileSystem {
     /** Types that have no sparse files, or may have none, so that a mapping would allocate a whole segment. */
     private static final Set<String> NOT_SPARSE =
             Set.of("hfs", "hfsplus", "exfat", "vfat", "msdos", "msdosfs", "fuseblk", "smbfs", "cifs", "smb3");
+
+    /** Types that store inode numbers. Others, such as FAT and FUSE, may assign new ones to files that are not open. */
+    private static final Set<String> STABLE_KEYS =
+            Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "tmpfs", "apfs", "hfs", "ufs");
 
     private static final ProcessLimits LIMITS = new ProcessLimits(Path.of("/proc"));
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
@@ -193,6 +200,30 @@ public final class SystemFileSystem implements FileSystem {
         } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
             return 0;
         }
+    }
+
+    @Override
+    public @Nullable Object fileKey(Path path) throws IOException {
+        if (isWindows()) {
+            // The JDK has no keys there.
+            return FileSystem.super.fileKey(path);
+        }
+        try {
+            return Objects.requireNonNullElse(Files.readAttributes(path, BasicFileAttributes.class).fileKey(), true);
+        } catch (final NoSuchFileException e) {
+            return null;
+        } catch (final IOException e) {
+            final Path parent = path.getParent();
+            if (parent != null && Files.isRegularFile(parent)) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public boolean hasStableFileKeys(Path directory) {
+        return STABLE_KEYS.contains(typeOf(directory));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import org.jspecify.annotations.Nullable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -240,6 +241,16 @@ public final class WindowsFileSystem implements FileSystem {
     @Override
     public String mountId(Path directory) {
         return raw.mountId(directory);
+    }
+
+    @Override
+    public @Nullable Object fileKey(Path path) throws IOException {
+        return raw.fileKey(path);
+    }
+
+    @Override
+    public boolean hasStableFileKeys(Path directory) {
+        return raw.hasStableFileKeys(directory);
     }
 
     @Override

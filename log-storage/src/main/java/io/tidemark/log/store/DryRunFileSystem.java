@@ -90,6 +90,12 @@ public final class DryRunFileSystem implements FileSystem {
         return real.mountId(directory);
     }
 
+    /** A file that the dry run creates must not count as deleted. */
+    @Override
+    public Object fileKey(Path path) {
+        return Boolean.TRUE;
+    }
+
     @Override
     public long lastModifiedMs(Path path) throws IOException {
         return real.lastModifiedMs(path);

@@ -1,5 +1,7 @@
 package io.tidemark.log.store;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
@@ -18,6 +20,7 @@ public final class StoreListeners implements StoreCallbacks {
     private final OpenWriters writers;
     private final SizeLimit sizeLimit;
     private final Consumer<Log> compaction;
+    private final Set<TopicPartition> failed = ConcurrentHashMap.newKeySet();
     private volatile Consumer<Log> ownerWorkListener = log -> {};
     private volatile BiPredicate<Log, CorruptLogException> corruptionListener = (log, corruption) -> true;
 
@@ -28,6 +31,11 @@ public final class StoreListeners implements StoreCallbacks {
         this.storeMetadata = storeMetadata;
         this.writers = writers;
         this.compaction = compaction;
+    }
+
+    /** Returns the logs that were closed after a failure, whose directories may be gone. */
+    public Set<TopicPartition> failedLogs() {
+        return failed;
     }
 
     public void onOwnerWork(Consumer<Log> listener) {
@@ -81,9 +89,13 @@ public final class StoreListeners implements StoreCallbacks {
 
     @Override
     public void closed(Log log) {
-        logs.remove(log);
+        if (log.isFailed()) {
+            failed.add(log.partition());
+        }
         writers.closed(log);
         storeMetadata.logClosed(log);
+        // Last, because a close of the store waits only for the logs that it finds.
+        logs.remove(log);
         sizeLimit.invalidate();
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.io.internal.DirectoryOwnership;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.LockHeldException;
@@ -13,11 +14,16 @@ public final class StoreLock {
 
     private StoreLock() {}
 
-    public static Closeable take(FileSystem fileSystem, Path directory) {
+    public static DirectoryOwnership take(FileSystem fileSystem, Path directory) {
         try {
             fileSystem.createDirectories(directory);
             DirectoryLayout.requireDataDirectory(fileSystem, directory);
-            return fileSystem.lock(directory.resolve(LOCK));
+            final Closeable lock = fileSystem.lock(directory.resolve(LOCK));
+            try {
+                return new DirectoryOwnership(fileSystem, directory.resolve(LOCK), lock);
+            } catch (final IOException e) {
+                throw giveBack(lock, directory, e);
+            }
         } catch (final LockHeldException e) {
             throw new StorageException(
                     "data directory is in use: directory=" + directory

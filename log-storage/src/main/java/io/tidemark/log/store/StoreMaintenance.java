@@ -1,5 +1,6 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.core.LogFileCheck;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
@@ -58,10 +59,12 @@ public final class StoreMaintenance {
         final List<Log> all = open.all();
         final List<Log> logs = changed.select(all, nowMs);
         final boolean checksAll = logs.size() == all.size();
+        final int closedSegmentsMax = Math.max(1, LogFileCheck.CLOSED_SEGMENTS_MAX / Math.max(1, all.size()));
         int work = 0;
         for (int i = 0; i < logs.size(); i++) {
             final Log log = logs.get(i);
             try {
+                LogMaintenance.of(log).checkFiles(nowMs, closedSegmentsMax);
                 work += LogMaintenance.of(log).run(nowMs);
             } catch (final IOException | RuntimeException e) {
                 LogMaintenance.of(log).fail(e);
@@ -72,6 +75,9 @@ public final class StoreMaintenance {
                     LogMaintenance.of(logs.get(i - 1)).fail(e);
                 }
             }
+        }
+        if (context.ownership().hasEnded()) {
+            return work;
         }
         work += flusher.run(all, logs, nowMs);
         if (checksAll || writers.mayExceedLimit()) {
@@ -103,7 +109,7 @@ public final class StoreMaintenance {
     }
 
     private void warn(IOException cause, long nowMs) {
-        if (nowMs >= nextWarningMs) {
+        if (nowMs >= nextWarningMs && !context.ownership().hasEnded()) {
             nextWarningMs = nowMs + WARNING_INTERVAL_MS;
             System.getLogger(LogStore.class.getName())
                     .log(

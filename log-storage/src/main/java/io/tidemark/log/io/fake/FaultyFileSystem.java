@@ -428,6 +428,16 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     @Override
+    public @Nullable Object fileKey(Path path) throws IOException {
+        return real.fileKey(windows.spelling(path));
+    }
+
+    @Override
+    public boolean hasStableFileKeys(Path directory) {
+        return real.hasStableFileKeys(directory);
+    }
+
+    @Override
     public long lastModifiedMs(Path path) throws IOException {
         synchronized (this) {
             final FileNode node = clockMs == null ? null : image.file(path);

@@ -242,6 +242,11 @@ public final class MemoryFileSystem implements FileSystem {
     }
 
     @Override
+    public synchronized @Nullable Object fileKey(Path path) {
+        return nodes.get(path);
+    }
+
+    @Override
     public long lastModifiedMs(Path path) {
         return 0;
     }
