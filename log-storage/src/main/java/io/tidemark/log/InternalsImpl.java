@@ -40,7 +40,9 @@ final class InternalsImpl extends Internals {
 
     @Override
     public Log openLog(LogStore store, TopicPartition partition, UUID topicId, LogConfig config, boolean isShared) {
-        return store.openLog(partition, topicId, config, new LogUse(() -> Long.MAX_VALUE, isShared));
+        final Log log = store.openLog(partition, topicId, config, new LogUse(() -> Long.MAX_VALUE, isShared));
+        store.keepReserve();
+        return log;
     }
 
     @Override

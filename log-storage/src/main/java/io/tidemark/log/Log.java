@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
  * the active segment. The next append does this; an owner that may be idle for long should call {@link #doOwnerWork()}
  * when {@link #hasOwnerWork()} is true.
  *
- * <p><b>Errors.</b> After a failed write or fsync, and within a {@linkplain LogStoreConfig#checkpointInterval() checkpoint
- * interval} after its files were deleted or replaced, the log rejects writes until it is reopened (see {@link
- * #isFailed()}). A full disk does not fail the log; see {@link DiskFullException}.
+ * <p><b>Errors.</b> After a failed write or fsync, and within a {@linkplain LogStoreConfig#checkpointInterval()
+ * checkpoint interval} after its files were deleted or replaced, the log rejects writes until it is reopened (see
+ * {@link #isFailed()}). A full disk does not fail the log; see {@link DiskFullException}.
  *
  * <p><b>Cost.</b> An append is one copy and a checksum; a read is a lookup. Neither allocates.
  */
@@ -487,8 +487,8 @@ public final class Log implements AutoCloseable {
 
     /**
      * Makes an {@link LogDurability#FSYNCED} log buffer appends until {@link #releaseAppends()}, so that one write
-     * covers many batches. Buffered batches are invisible to readers and fail together if the write fails. A flush on any
-     * thread writes them early, and the hold continues. Has no effect on other logs. Owner thread only.
+     * covers many batches. Buffered batches are invisible to readers and fail together if the write fails. A flush on
+     * any thread writes them early, and the hold continues. Has no effect on other logs. Owner thread only.
      */
     public void holdAppends() {
         ownership.enter();
@@ -563,7 +563,8 @@ public final class Log implements AutoCloseable {
      * @return the log start
      * @throws OffsetOutOfRangeException if it is above the log end, or above what may be deleted (the high watermark);
      *     nothing was removed
-     * @throws DiskFullException if there is no space for the checkpoint; nothing was removed
+     * @throws DiskFullException if there is no space for the checkpoint; nothing was removed, except whole
+     *     segments of a standalone log
      * @throws StorageException if the log has failed
      */
     public long deleteRecordsBefore(long offset) {
@@ -644,7 +645,8 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Flushes the log to disk, with every earlier append, also a {@linkplain #holdAppends held} one. Thread-safe; blocks.
+     * Flushes the log to disk, with every earlier append, also a {@linkplain #holdAppends held} one. Thread-safe;
+     * blocks.
      *
      * @throws StorageException if the log has failed; recent writes may not be durable
      */

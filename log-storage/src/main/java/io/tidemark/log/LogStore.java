@@ -1,9 +1,5 @@
 package io.tidemark.log;
 
-import java.util.LinkedHashSet;
-import io.tidemark.log.io.internal.StoreFileSystem;
-import io.tidemark.log.io.internal.DirectoryOwnership;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.core.Internals;
 import io.tidemark.log.core.StoreClock;
@@ -11,6 +7,9 @@ import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.io.internal.DirectoryOwnership;
+import io.tidemark.log.io.internal.ReserveFiles;
+import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
@@ -36,6 +35,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +45,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -88,6 +89,7 @@ public final class LogStore implements AutoCloseable {
     private final StoreLife incarnations;
     private final LogLoader loader;
     private final DiskReserve reserve;
+    private final ReserveFiles reserveFiles;
     private final StoreMaintenance maintenance;
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
@@ -110,7 +112,7 @@ public final class LogStore implements AutoCloseable {
     private LogStore(
             Path directory,
             LogStoreConfig config,
-            FileSystem fileSystem,
+            StoreFileSystem fileSystem,
             EpochClock epochClock,
             NanoClock nanoClock,
             DirectoryOwnership lock)
@@ -118,6 +120,7 @@ public final class LogStore implements AutoCloseable {
         this.directory = directory;
         this.fileSystem = fileSystem;
         this.lock = lock;
+        this.reserveFiles = fileSystem.reserve();
         final MappingCache cache =
                 new MappingCache(config.mappingsMax(), config.indexMemoryBytes(), fileSystem.canMap(directory));
         this.directories = new LogDirectories(fileSystem, directory);
@@ -129,7 +132,13 @@ public final class LogStore implements AutoCloseable {
         final OpenWriters writers = new OpenWriters(config, fileSystem);
         this.cleaner = new StoreCleaner(config);
         this.listeners = new StoreListeners(logs, storeMetadata, writers, this::compact, config.bytesMax());
-        final StoreContext context = new StoreContext(listeners, cleanup, reserve, clock, lock, config.checkpointInterval().toMillis());
+        final StoreContext context = new StoreContext(
+                listeners,
+                cleanup,
+                reserve,
+                clock,
+                lock,
+                config.checkpointInterval().toMillis());
         this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
         this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
@@ -174,7 +183,8 @@ public final class LogStore implements AutoCloseable {
         final FileSystem files = WindowsFileSystem.adapt(fileSystem);
         final DirectoryOwnership lock = StoreLock.take(files, dir);
         try {
-            final LogStore store = new LogStore(dir, config, new StoreFileSystem(files, lock), epochClock, nanoClock, lock);
+            final LogStore store =
+                    new LogStore(dir, config, new StoreFileSystem(files, dir, lock), epochClock, nanoClock, lock);
             store.removal.cleanUpAtStartup();
             return store;
         } catch (final IOException | StorageException e) {
@@ -211,6 +221,11 @@ public final class LogStore implements AutoCloseable {
 
     private StorageException failed(String what, IOException cause) {
         return LogDirectories.failed(what, directory, cause);
+    }
+
+    /** Keeps {@link ReserveFiles} from now on, for a standalone log. */
+    void keepReserve() {
+        reserveFiles.keep();
     }
 
     UUID newId() {
@@ -671,6 +686,7 @@ public final class LogStore implements AutoCloseable {
     public int maintain() {
         synchronized (maintenanceLock) {
             clock.observe();
+            reserveFiles.refill();
             final int work = closed ? 0 : maintenance.run(logs, memory, clock.nowMs());
             // A listener may have closed the store.
             return closed ? work : work + cleaner.run(logs.all(), clock.nowMs());
@@ -700,10 +716,7 @@ public final class LogStore implements AutoCloseable {
     @SuppressWarnings("try") // Only the closing matters.
     private void release(Runnable work) {
         closed = true;
-        if (opening.getReadHoldCount() == 0) {
-            opening.writeLock().lock();
-            opening.writeLock().unlock();
-        }
+        awaitOpenings();
         synchronized (maintenanceLock) {
             if (isReleased) {
                 return;
@@ -714,6 +727,15 @@ public final class LogStore implements AutoCloseable {
             } catch (final IOException e) {
                 throw failed("lock cannot be released", e);
             }
+        }
+    }
+
+    /** Waits for the logs that are being opened, unless the caller is a callback of one. */
+    @SuppressWarnings("LockNotBeforeTry")
+    private void awaitOpenings() {
+        if (opening.getReadHoldCount() == 0) {
+            opening.writeLock().lock();
+            opening.writeLock().unlock();
         }
     }
 

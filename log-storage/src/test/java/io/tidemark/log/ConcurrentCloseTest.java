@@ -34,7 +34,8 @@ class ConcurrentCloseTest {
     }
 
     private static StalledFileSystem stalledAt(String name) {
-        return new StalledFileSystem(new SystemFileSystem(), StalledFileSystem.Call.CREATE, file -> file.endsWith(name));
+        return new StalledFileSystem(
+                new SystemFileSystem(), StalledFileSystem.Call.CREATE, file -> file.endsWith(name));
     }
 
     /** Runs an action on an interrupted thread until it waits or ends. The result is the interrupt flag. */
@@ -47,7 +48,7 @@ class ConcurrentCloseTest {
         final Thread thread = new Thread(task);
         thread.start();
         while (thread.getState() == Thread.State.RUNNABLE) {
-            Thread.yield();
+            Thread.onSpinWait();
         }
         return task;
     }

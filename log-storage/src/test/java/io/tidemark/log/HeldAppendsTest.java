@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class HeldAppendsTest {
     private static final LogConfig CONFIG = LogConfig.builder()
             .durability(LogDurability.FSYNCED)
-            .segmentBytes(1 << 16).batchBytesMax(1 << 15)
+            .segmentBytes(1 << 16)
+            .batchBytesMax(1 << 15)
             .build();
 
     private final FaultyFileSystem disk = new FaultyFileSystem();

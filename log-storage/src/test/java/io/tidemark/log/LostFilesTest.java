@@ -142,7 +142,8 @@ class LostFilesTest {
             Directories.copy(disk, root.resolve("aside"), root.resolve("orders-7"));
             passInterval();
             store.maintain();
-            assertEquals(List.of(logs.get(7)), logs.stream().filter(Log::isFailed).toList());
+            assertEquals(
+                    List.of(logs.get(7)), logs.stream().filter(Log::isFailed).toList());
         }
     }
 

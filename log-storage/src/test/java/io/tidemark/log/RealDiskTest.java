@@ -37,7 +37,11 @@ class RealDiskTest {
     /** Mounts a 12 MiB disk on a directory, visible only to the command that follows these arguments. */
     private static List<String> onSmallDisk(Path mount, String... unshare) {
         final List<String> words = new ArrayList<>(List.of(unshare));
-        words.addAll(List.of("bash", "-c", "mount -t tmpfs -o size=12m tmpfs \"$0\" && exec \"$@\"", mount.toString()));
+        words.addAll(List.of(
+                "bash",
+                "-c",
+                "mount -t tmpfs -o size=12m,nr_inodes=1000 tmpfs \"$0\" && exec \"$@\"",
+                mount.toString()));
         // Error messages are in German where that translation is installed.
         words.addAll(List.of("env", "LC_ALL=C.UTF-8", "LANGUAGE=de"));
         return words;
@@ -55,6 +59,24 @@ class RealDiskTest {
     @Test
     void shouldSurviveAFullDisk() throws IOException, InterruptedException {
         final Path mount = Files.createDirectory(root.resolve("small"));
+        final List<String> before = mountOrSkip(mount);
+        try (ForkedJvm jvm = ForkedJvm.start(before, root, RealDiskMain.class, List.of("full", mount.toString()))) {
+            final String text = jvm.awaitSuccess();
+            assertTrue(text.contains("rejected at offset="), text);
+            assertTrue(text.contains("no space left"), text);
+            assertTrue(text.endsWith("done\n"), text);
+        }
+    }
+
+    @Test
+    void shouldConsumeOnADiskThatAnotherProgramFills() throws IOException, InterruptedException {
+        final Path mount = Files.createDirectory(root.resolve("small"));
+        try (ForkedJvm jvm = ForkedJvm.start(mountOrSkip(mount), root, FullDiskMain.class, List.of(mount.toString()))) {
+            assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
+        }
+    }
+
+    private static List<String> mountOrSkip(Path mount) throws IOException, InterruptedException {
         // Mounting needs root only if user namespaces are disabled.
         List<String> before = onSmallDisk(mount, "unshare", "--map-root-user", "--mount");
         if (!problemOf(with(before, "true")).isEmpty()) {
@@ -62,16 +84,11 @@ class RealDiskTest {
         }
         final String rejected = problemOf(with(before, "true"));
         if (!rejected.isEmpty()) {
-            System.err.println("NOT RUN: RealDiskTest.shouldSurviveAFullDisk: mounting a tmpfs is not permitted here ("
+            System.err.println("NOT RUN: RealDiskTest on a full disk: mounting a tmpfs is not permitted here ("
                     + rejected + "); run the tests as root to have it");
         }
         assumeTrue(rejected.isEmpty(), "mounting a tmpfs is not permitted: " + rejected);
-        try (ForkedJvm jvm = ForkedJvm.start(before, root, RealDiskMain.class, List.of("full", mount.toString()))) {
-            final String text = jvm.awaitSuccess();
-            assertTrue(text.contains("rejected at offset="), text);
-            assertTrue(text.contains("no space left"), text);
-            assertTrue(text.endsWith("done\n"), text);
-        }
+        return before;
     }
 
     private static List<String> with(List<String> before, String command) {

@@ -4,6 +4,7 @@ import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,11 +37,13 @@ public final class SmallFile {
 
     /** The first half of {@link #replace}, which needs disk space and leaves the file unchanged. */
     static void prepare(FileSystem fileSystem, Path path, String content) throws IOException {
-        try (FileHandle file = fileSystem.open(temporaryOf(path), OpenMode.CREATE)) {
-            file.truncate(0);
-            file.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8)), 0);
-            file.force();
-        }
+        StoreFileSystem.writeMetadata(fileSystem, () -> {
+            try (FileHandle file = fileSystem.open(temporaryOf(path), OpenMode.CREATE)) {
+                file.truncate(0);
+                file.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8)), 0);
+                file.force();
+            }
+        });
     }
 
     /** The second half of {@link #replace}. */

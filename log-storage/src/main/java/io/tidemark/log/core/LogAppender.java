@@ -20,6 +20,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
@@ -336,7 +337,8 @@ public final class LogAppender {
         }
     }
 
-    private void storeBatch(DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
+    private void storeBatch(
+            DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
         final long lastOffset =
                 baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
         boolean isChanging = true;
@@ -538,7 +540,7 @@ public final class LogAppender {
         }
         state.fileCheck().requireActive();
         final Segment segment = Segment.empty(state.files(), view.endOffset());
-        state.files().fileSystem().open(segment.path(), OpenMode.CREATE_NEW).close();
+        StoreFileSystem.createSegment(state.files().fileSystem(), segment.path());
         final SegmentWriter writer = state.writer();
         if (writer != null) {
             try {

@@ -1,12 +1,12 @@
 package io.tidemark.log.core;
 
-import io.tidemark.log.segment.Segment;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -296,7 +296,7 @@ public final class LogMaintenance {
             } else {
                 FailureMarker.write(state.files());
                 final boolean mayHaveLost = state.fileCheck().hasFoundLoss() || appender.end() > state.flushedOffset();
- problem = !hadFailed || (state.isStandalone() && mayHaveLost) ? state.unreportedFailure() : null;
+                problem = !hadFailed || (state.isStandalone() && mayHaveLost) ? state.unreportedFailure() : null;
             }
         } catch (final IOException | RuntimeException | Error e) {
             problem = state.fail("log cannot be closed cleanly", e);

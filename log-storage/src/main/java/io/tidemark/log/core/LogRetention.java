@@ -248,6 +248,7 @@ public final class LogRetention {
                 flusher.forceUpTo(offset);
                 checkpointStart(offset);
                 drop(state.view().floor(offset), offset);
+                deleteFilesIfStandalone();
                 return offset;
             } catch (final NoDescriptorException e) {
                 throw state.noDescriptor("records cannot be deleted", e);
@@ -298,12 +299,29 @@ public final class LogRetention {
         }
     }
 
-    /** Records a start before anything is deleted for it, so that a full disk changes nothing. */
+    /** A standalone log may have no maintenance to do that. */
+    private void deleteFilesIfStandalone() throws IOException {
+        if (state.isStandalone()) {
+            state.cleanup().run(state.files().directory());
+        }
+    }
+
+    /**
+     * Records a start before anything is deleted for it, so that a full disk changes nothing. A standalone log whose
+     * reserve is used up deletes whole segments first, as retention does.
+     */
     private void checkpointStart(long offset) throws IOException {
         try {
             state.callbacks().raiseLogStarts(List.of(new LogStartChange(state, offset, state.truncations())));
         } catch (final NoSpaceException e) {
-            throw state.diskFull("records cannot be deleted", e);
+            final LogView view = state.view();
+            final int dropped = view.floor(offset);
+            if (!state.isStandalone() || dropped == 0) {
+                throw state.diskFull("records cannot be deleted", e);
+            }
+            drop(dropped, view.segment(dropped).baseOffset());
+            deleteFilesIfStandalone();
+            checkpointStart(offset);
         }
     }
 

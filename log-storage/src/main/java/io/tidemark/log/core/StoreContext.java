@@ -5,4 +5,10 @@ import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
 
 /** The services that a store shares among its logs. */
-public record StoreContext(StoreCallbacks owner, DeferredFileCleanup cleanup, DiskReserve reserve, StoreClock clock, DirectoryOwnership ownership, long checkpointIntervalMs) {}
+public record StoreContext(
+        StoreCallbacks owner,
+        DeferredFileCleanup cleanup,
+        DiskReserve reserve,
+        StoreClock clock,
+        DirectoryOwnership ownership,
+        long checkpointIntervalMs) {}

@@ -1,12 +1,12 @@
 package io.tidemark.log.io;
 
-import org.jspecify.annotations.Nullable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The file operations that a log needs. Implementations must be thread-safe, and must throw {@link NoSpaceException} if

@@ -1,8 +1,5 @@
 package io.tidemark.log.io;
 
-import java.util.Objects;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.NoSuchFileException;
 import io.tidemark.log.io.internal.LockFile;
 import java.io.Closeable;
 import java.io.File;
@@ -11,11 +8,14 @@ import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -209,7 +209,8 @@ public final class SystemFileSystem implements FileSystem {
             return FileSystem.super.fileKey(path);
         }
         try {
-            return Objects.requireNonNullElse(Files.readAttributes(path, BasicFileAttributes.class).fileKey(), true);
+            return Objects.requireNonNullElse(
+                    Files.readAttributes(path, BasicFileAttributes.class).fileKey(), true);
         } catch (final NoSuchFileException e) {
             return null;
         } catch (final IOException e) {

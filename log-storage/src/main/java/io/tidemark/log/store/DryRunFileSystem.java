@@ -93,7 +93,7 @@ public final class DryRunFileSystem implements FileSystem {
     /** A file that the dry run creates must not count as deleted. */
     @Override
     public Object fileKey(Path path) {
-        return Boolean.TRUE;
+        return true;
     }
 
     @Override

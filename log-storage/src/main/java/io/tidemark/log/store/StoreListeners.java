@@ -1,7 +1,5 @@
 package io.tidemark.log.store;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
@@ -10,6 +8,8 @@ import io.tidemark.log.core.SizeLimit;
 import io.tidemark.log.core.StoreCallbacks;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 

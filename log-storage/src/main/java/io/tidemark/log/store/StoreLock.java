@@ -1,9 +1,9 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.io.internal.DirectoryOwnership;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.LockHeldException;
+import io.tidemark.log.io.internal.DirectoryOwnership;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

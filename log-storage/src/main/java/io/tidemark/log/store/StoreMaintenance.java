@@ -1,10 +1,10 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.core.LogFileCheck;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.core.LogFileCheck;
 import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.NoDescriptorException;

@@ -28,6 +28,7 @@ public final class DirectoryCheck {
             "coordination",
             "lost+found",
             "tidemark.metadata-checkpoint",
+            "tidemark.reserve",
             "tidemark.retention",
             DirectoryState.META,
             DirectoryState.POSITIONS,

@@ -4,6 +4,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.LockHeldException;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoSpaceException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryFileSystem implements FileSystem {
     private static final byte RUBBISH = (byte) 0xdb;
+    private static final int BLOCK_BYTES = 4096;
     private static final int NAME_LENGTH_MAX = 255;
 
     private final Map<Path, Node> nodes = new HashMap<>();
     private final int mappedBytesMin;
+    private long blocksMax = Long.MAX_VALUE;
+    private int nodesMax = Integer.MAX_VALUE;
     private long ids;
     private int mappings;
 
@@ -50,6 +54,9 @@ public final class MemoryFileSystem implements FileSystem {
 
         private byte[] bytes = new byte[0];
         private int size;
+        /** The end of the bytes that take space. */
+        private int written;
+
         private int mappings;
         private boolean isLocked;
 
@@ -75,6 +82,31 @@ public final class MemoryFileSystem implements FileSystem {
                 Arrays.fill(old, RUBBISH);
             }
         }
+    }
+
+    /** Limits the size and the number of files. Only writes take space, as they do in sparse files. */
+    public synchronized MemoryFileSystem limit(long bytes, int files) {
+        blocksMax = bytes / BLOCK_BYTES;
+        nodesMax = files;
+        return this;
+    }
+
+    private static long blocksOf(long bytes) {
+        return (bytes + BLOCK_BYTES - 1) / BLOCK_BYTES;
+    }
+
+    private void allocate(Node node, int end) throws NoSpaceException {
+        final long more = blocksOf(end) - blocksOf(node.written);
+        if (more > 0
+                && blocksMax != Long.MAX_VALUE
+                && more
+                        > blocksMax
+                                - nodes.values().stream()
+                                        .mapToLong(each -> blocksOf(each.written))
+                                        .sum()) {
+            throw new NoSpaceException("no free block: blocksMax=" + blocksMax);
+        }
+        node.written = Math.max(node.written, end);
     }
 
     public synchronized int mappings() {
@@ -103,6 +135,9 @@ public final class MemoryFileSystem implements FileSystem {
     private Node add(Path path, Node node) throws IOException {
         if (String.valueOf(path.getFileName()).length() > NAME_LENGTH_MAX) {
             throw new FileSystemException(path.toString(), null, "File name too long");
+        }
+        if (nodes.size() >= nodesMax) {
+            throw new NoSpaceException("no free inode: file=" + path);
         }
         entriesOf(path.getParent()).put(path, node);
         nodes.put(path, node);
@@ -297,6 +332,7 @@ public final class MemoryFileSystem implements FileSystem {
             requireWritable();
             synchronized (MemoryFileSystem.this) {
                 final int end = Math.toIntExact(position + source.remaining());
+                allocate(node, end);
                 node.reserve(end);
                 source.get(node.bytes, (int) position, source.remaining());
                 node.size = Math.max(node.size, end);
@@ -317,6 +353,7 @@ public final class MemoryFileSystem implements FileSystem {
                 if (size < node.size) {
                     Arrays.fill(node.bytes, (int) size, node.size, (byte) 0);
                     node.size = (int) size;
+                    node.written = Math.min(node.written, node.size);
                 }
             }
         }

@@ -2,6 +2,7 @@ package io.tidemark.log.io.internal;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.NoSpaceException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,16 +11,45 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file system as a store uses it. A change by path first checks the {@link DirectoryOwnership}, at the cost of one or
- * two system calls. Writes to open files need no check, because they cannot reach a replacement. Thread-safe.
+ * The file system as a store uses it. A change by path first checks the {@link DirectoryOwnership}, at the cost of one
+ * or two system calls. Writes to open files need no check, because they cannot reach a replacement. On a full disk,
+ * small changes use the {@link ReserveFiles}, which get freed space back first. Thread-safe.
  */
 public final class StoreFileSystem implements FileSystem {
     private final FileSystem disk;
     private final DirectoryOwnership ownership;
+    private final ReserveFiles reserve;
 
-    public StoreFileSystem(FileSystem disk, DirectoryOwnership ownership) {
+    public StoreFileSystem(FileSystem disk, Path directory, DirectoryOwnership ownership) {
         this.disk = disk;
         this.ownership = ownership;
+        reserve = new ReserveFiles(disk, directory, ownership);
+    }
+
+    public ReserveFiles reserve() {
+        return reserve;
+    }
+
+    /** Writes metadata, with the help of the reserve if the file system is a store's. */
+    public static void writeMetadata(FileSystem fileSystem, ReserveFiles.Change change) throws IOException {
+        withReserve(fileSystem, change, 0);
+    }
+
+    /** Creates the empty segment that lets retention delete the active one. It may use half of the reserve. */
+    public static void createSegment(FileSystem fileSystem, Path path) throws IOException {
+        withReserve(fileSystem, () -> fileSystem.open(path, OpenMode.CREATE_NEW).close(), ReserveFiles.FILES / 2);
+    }
+
+    private static void withReserve(FileSystem fileSystem, ReserveFiles.Change change, int keptFiles)
+            throws IOException {
+        try {
+            change.run();
+        } catch (final NoSpaceException e) {
+            if (!(fileSystem instanceof StoreFileSystem store)) {
+                throw e;
+            }
+            store.reserve.retry(change, keptFiles, e);
+        }
     }
 
     @Override
@@ -39,13 +69,18 @@ public final class StoreFileSystem implements FileSystem {
     @Override
     public void rename(Path from, Path to) throws IOException {
         ownership.requireParentOf(to);
-        disk.rename(from, to);
+        writeMetadata(this, () -> disk.rename(from, to));
+        reserve.refill();
     }
 
     @Override
     public boolean delete(Path path) throws IOException {
         ownership.requireParentOf(path);
-        return disk.delete(path);
+        final boolean existed = disk.delete(path);
+        if (existed) {
+            reserve.refill();
+        }
+        return existed;
     }
 
     @Override

@@ -1,0 +1,103 @@
+package io.tidemark.log.io.internal;
+
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.NoSpaceException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+
+/**
+ * Files that hold blocks and inodes for the metadata that a log must write to free a full disk. They are deleted one at
+ * a time, so that another program can take little of the space, and are never flushed. Thread-safe; I/O runs under the
+ * monitor, which is taken last.
+ */
+public final class ReserveFiles {
+    public static final String DIRECTORY = "tidemark.reserve";
+    static final int FILES = 16;
+    private static final int FILE_BYTES = 4096;
+
+    /** A change that can be repeated after it has found no space. */
+    @FunctionalInterface
+    public interface Change {
+        void run() throws IOException;
+    }
+
+    private final FileSystem disk;
+    private final Path directory;
+    private final DirectoryOwnership ownership;
+    /** Whether files are missing that this store should create. */
+    private volatile boolean isShort;
+
+    private boolean isKept;
+
+    ReserveFiles(FileSystem disk, Path dataDirectory, DirectoryOwnership ownership) {
+        this.disk = disk;
+        this.ownership = ownership;
+        directory = dataDirectory.resolve(DIRECTORY);
+    }
+
+    /** Creates the files, and again after each use. Without this call, only those of an earlier run are used. */
+    public synchronized void keep() {
+        isKept = true;
+        isShort = true;
+        refill();
+    }
+
+    /** Repeats a change that found no space, with one more file deleted each time, down to {@code keptFiles}. */
+    synchronized void retry(Change change, int keptFiles, NoSpaceException failure) throws IOException {
+        NoSpaceException last = failure;
+        for (int number = FILES - 1; number >= keptFiles; number--) {
+            ownership.requireLock();
+            if (disk.exists(fileOf(number)) && disk.delete(fileOf(number))) {
+                isShort = isKept;
+                try {
+                    change.run();
+                    return;
+                } catch (final NoSpaceException e) {
+                    last = e;
+                }
+            }
+        }
+        refill();
+        throw last;
+    }
+
+    /** Creates as many of the missing files as there is space for. */
+    public void refill() {
+        if (isShort) {
+            synchronized (this) {
+                try {
+                    ownership.requireLock();
+                    createMissing();
+                    isShort = false;
+                } catch (final IOException e) {
+                    // The log works without them. The next call tries again.
+                }
+            }
+        }
+    }
+
+    private void createMissing() throws IOException {
+        if (!disk.isDirectory(directory)) {
+            disk.createDirectories(directory);
+        }
+        for (int number = 0; number < FILES; number++) {
+            final Path path = fileOf(number);
+            if (!disk.exists(path) || disk.sizeOf(path) < FILE_BYTES) {
+                // Not zeros, which a file system may compress.
+                final byte[] content = new byte[FILE_BYTES];
+                new SplittableRandom(number).nextBytes(content);
+                try (FileHandle file = disk.open(path, OpenMode.CREATE)) {
+                    file.write(ByteBuffer.wrap(content), 0);
+                }
+            }
+        }
+    }
+
+    private Path fileOf(int number) {
+        return directory.resolve(Integer.toString(number));
+    }
+}
