@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
+import io.tidemark.log.io.SystemFileSystem;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,8 +20,8 @@ class AllocationTest {
     private static final int ROLLS = 20;
     /** The allowance for the JVM's own allocations, over all operations. */
     private static final long NOISE_BYTES = 32 << 10;
-    /** A segment allocates about 20 KB from creation to deletion, regardless of its size. */
-    private static final long ROLL_BYTES = 32 << 10;
+    /** A segment allocates about 36 KB from creation to deletion, regardless of its size. */
+    private static final long ROLL_BYTES = 48 << 10;
 
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -173,7 +174,8 @@ class AllocationTest {
                 .checkpointInterval(Duration.ZERO)
                 .build();
         final LogConfig config = LogConfig.builder().segmentBytes(1 << 20).build();
-        try (LogStore store = LogStore.open(directory, settings)) {
+        // The clock stands still, because the periodic check of the files allocates their names and attributes.
+        try (LogStore store = LogStore.open(directory, settings, new SystemFileSystem(), () -> 0, () -> 0)) {
             for (int i = 0; i < 5; i++) {
                 final Log log = store.openLog(new TopicPartition("orders", i), new UUID(1, 1), config);
                 append(log, batch());

@@ -18,6 +18,8 @@ public final class LogFileCheck {
     /** The closed segments that a store checks per interval, or one per log if that is more. */
     public static final int CLOSED_SEGMENTS_MAX = 4096;
 
+    private static final long INTERVAL_MS_MIN = 10;
+
     private final LogState state;
     private final DirectoryOwnership ownership;
     private final long intervalMs;
@@ -37,7 +39,7 @@ public final class LogFileCheck {
         this.state = state;
         ownership = host.ownership();
         // Shorter, because maintenance does not run at once.
-        intervalMs = host.checkpointIntervalMs() - host.checkpointIntervalMs() / 5;
+        intervalMs = Math.max(INTERVAL_MS_MIN, host.checkpointIntervalMs() - host.checkpointIntervalMs() / 5);
     }
 
     private Path directory() {
@@ -186,7 +188,7 @@ public final class LogFileCheck {
 
     static MissingSegmentException missing(Segment segment) {
         return new MissingSegmentException("segment was deleted or moved while its log was open: file=" + segment.path()
-                + "; restore the file, and use retention or deleteRecordsBefore to free space");
+                + "; the file is missing: restore it, and free space by retention or deleteRecordsBefore");
     }
 
     /** The check of a flush, if maintenance does not run. Throws if the log has failed by it. */
