@@ -18,13 +18,26 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher script, in a project of empty files, with a Java and a Maven that only tell how they were called. */
 @Timeout(60)
 class LauncherTest {
     private static final List<String> TOOLS = List.of(
             "bash", "dirname", "readlink", "find", "mkdir", "mktemp", "touch", "rm", "flock", "cat", "env", "uname");
+    private static final List<String> MODULES = List.of(
+            "log-storage",
+            "coordination-api",
+            "coordination-zk",
+            "coordination-etcd",
+            "replication",
+            "extras/kafka",
+            "extras/statemachine",
+            "testing/sim",
+            "extras/tools");
     private static final FileTime OLD = FileTime.fromMillis(1_000_000_000_000L);
+    private static final String SOURCE = "replication/src/main/Some.java";
 
     @TempDir
     Path root = Path.of("");
@@ -48,14 +61,7 @@ class LauncherTest {
         }
         Files.copy(launcher(), project.resolve("tidemark"));
         Files.setPosixFilePermissions(project.resolve("tidemark"), PosixFilePermissions.fromString("rwxr-xr-x"));
-        for (String module : List.of(
-                "log-storage",
-                "coordination-api",
-                "coordination-zk",
-                "coordination-etcd",
-                "replication",
-                "testing/sim",
-                "extras/tools")) {
+        for (String module : MODULES) {
             source(module + "/pom.xml");
             source(module + "/src/main/Some.java");
         }
@@ -84,6 +90,32 @@ class LauncherTest {
         Files.createDirectories(Objects.requireNonNull(file.getParent()));
         Files.writeString(file, "");
         Files.setLastModifiedTime(file, OLD);
+        Files.setLastModifiedTime(file.getParent(), OLD);
+    }
+
+    private void touch(String path, int secondsAfterOld) throws IOException {
+        Files.setLastModifiedTime(
+                project.resolve(path), FileTime.from(OLD.toInstant().plusSeconds(secondsAfterOld)));
+    }
+
+    /** Leaves what mvn package does, in a build of these modules from second 10 to second 20. */
+    private void packageWithMaven(List<String> modules) throws IOException {
+        source("extras/tools/target/lib/some.jar");
+        source("extras/tools/target/tidemark-tools-1.jar");
+        touch("extras/tools/target/tidemark-tools-1.jar", 20);
+        List<String> projects = modules.stream()
+                .map(module ->
+                        "MavenProject: io.tidemark:tidemark-" + Path.of(module).getFileName() + ":1")
+                .toList();
+        Files.writeString(
+                project.resolve("extras/tools/target/last-build"),
+                OLD.toInstant().plusMillis(10_001) + "\n" + projects + "\n");
+    }
+
+    private boolean builds() throws Exception {
+        Launched run = launch(project.resolve("tidemark"), Map.of());
+        assertEquals(0, run.exitCode(), run.output());
+        return run.output().contains("mvn: ");
     }
 
     private void script(String name, String body) throws IOException {
@@ -129,12 +161,63 @@ class LauncherTest {
     @Test
     void shouldBuildAgainWhenASourceIsNewer() throws Exception {
         launch(project.resolve("tidemark"), Map.of());
-        Path source = project.resolve("replication/src/main/Some.java");
+        Path source = project.resolve(SOURCE);
         Files.setLastModifiedTime(source, FileTime.fromMillis(System.currentTimeMillis() + 60_000));
 
         Launched again = launch(project.resolve("tidemark"), Map.of());
 
         assertTrue(again.output().contains("mvn: "), again.output());
+    }
+
+    @Test
+    void shouldRunTheJarsOfAMavenBuildUntilASourceIsEdited() throws Exception {
+        packageWithMaven(MODULES);
+        assertFalse(builds());
+        assertFalse(builds());
+
+        touch(SOURCE, 30);
+
+        assertTrue(builds());
+        assertFalse(builds());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {SOURCE, "pom.xml"})
+    void shouldBuildAfterAnEditDuringAMavenBuild(String path) throws Exception {
+        packageWithMaven(MODULES);
+        touch(path, 15);
+
+        assertTrue(builds());
+    }
+
+    @Test
+    void shouldBuildAfterAnEditDuringItsOwnBuild() throws Exception {
+        // The loop ends when the file system's clock has passed the start of the build.
+        script(
+                "mvn",
+                "echo 'mvn: '; t=extras/tools/target; mkdir -p $t/lib; touch $t/now;"
+                        + " until [[ " + SOURCE + " -nt $t/now ]]; do touch " + SOURCE + "; done;"
+                        + " touch $t/tidemark-tools-1.jar");
+
+        assertTrue(builds());
+        assertTrue(builds());
+    }
+
+    @Test
+    void shouldBuildAfterASourceIsDeleted() throws Exception {
+        packageWithMaven(MODULES);
+        assertFalse(builds());
+
+        Files.delete(project.resolve(SOURCE));
+
+        assertTrue(builds());
+    }
+
+    @Test
+    void shouldBuildIfMavenLeftOutAModule() throws Exception {
+        packageWithMaven(MODULES.subList(1, MODULES.size()));
+
+        assertTrue(builds());
     }
 
     // Through a link, a link to a link, from elsewhere; arguments with spaces, JVM options, exit code.
