@@ -565,6 +565,7 @@
             </goals>
             <configuration>
               <groups>c2</groups>
+              <reportNameSuffix>c2</reportNameSuffix>
               <!-- Allocation tests come first, before other tests add to the compiler's type profiles. -->
               <runOrder>alphabetical</runOrder>
               <argLine>@{argLine} ${tidemark.jvm} -XX:+UseParallelGC -Xmn768m -XX:MetaspaceSize=256m</argLine>
@@ -604,6 +605,43 @@
                       <directory>${project.build.directory}/maven-status</directory>
                       <includes>
                         <include>**/inputFiles.lst</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Compiles again what the test option of ./verify compiled without the linters. That leaves the marker. -->
+      <id>relint</id>
+      <activation>
+        <file>
+          <exists>${basedir}/target/unlinted</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>relint</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>maven-status/**/inputFiles.lst</include>
+                        <include>unlinted</include>
                       </includes>
                     </fileset>
                   </filesets>

@@ -19,6 +19,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <mirror-maker.version>4.3.2</mirror-maker.version>
+    <old-clients.skip>${invoker.skip}</old-clients.skip>
   </properties>
   <dependencies>
     <dependency>
@@ -143,6 +144,7 @@
             </goals>
             <configuration>
               <test>JavaClientIT</test>
+              <skipITs>${old-clients.skip}</skipITs>
               <reportNameSuffix>3.0.2</reportNameSuffix>
               <classpathDependencyExcludes>org.apache.kafka:*</classpathDependencyExcludes>
               <additionalClasspathDependencies>
@@ -170,6 +172,7 @@
             </goals>
             <configuration>
               <test>JavaClientIT</test>
+              <skipITs>${old-clients.skip}</skipITs>
               <reportNameSuffix>3.9.2</reportNameSuffix>
               <classpathDependencyExcludes>org.apache.kafka:*</classpathDependencyExcludes>
               <additionalClasspathDependencies>

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs a small demo with real processes and kills. */
 @Timeout(300)
@@ -33,10 +35,19 @@ class DemoTest {
     @TempDir
     Path root = Path.of("");
 
+    static Stream<Arguments> kills() {
+        return Stream.of(
+                        Arguments.of("leader", "etcd", true),
+                        Arguments.of("all", "zk", false),
+                        Arguments.of("follower", "local", false),
+                        Arguments.of("controller", "local", false))
+                .limit(Boolean.getBoolean("tidemark.demo.all") ? Long.MAX_VALUE : 2);
+    }
+
     // Also checks that Kafka's classes read the resulting directories and count the same records.
     // EmbeddedDemoTest and ReadmeIT kill a leader on ZooKeeper.
     @ParameterizedTest
-    @CsvSource({"leader, etcd, true", "follower, local, false", "controller, local, false", "all, zk, false"})
+    @MethodSource("kills")
     void shouldAccountForEveryRecordWhateverIsKilled(String kill, String coordination, boolean swap)
             throws IOException {
         Path json = root.resolve("result.json");

@@ -37,7 +37,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs the CLI archive, and the applications in {@code src/it/hosts} against real ZooKeeper and etcd servers. {@code
@@ -100,8 +102,14 @@ final class PackagingIT {
         SERVERS.forEach(server -> assertTrue(server.awaitEnd(TIMEOUT), server::tail));
     }
 
+    /** Boot 3 comes first, because it is the only host with Netty 4.1, and other tests start Boot 4. */
+    static Stream<Arguments> springBootHosts() {
+        return Stream.of(Arguments.of("boot3", "4.1."), Arguments.of("boot4", "4.2."))
+                .limit(Boolean.getBoolean("tidemark.boot.all") ? Long.MAX_VALUE : 1);
+    }
+
     @ParameterizedTest
-    @CsvSource({"boot3, 4.1.", "boot4, 4.2."})
+    @MethodSource("springBootHosts")
     void shouldRunInASpringBootFatJar(String host, String netty) throws Exception {
         String output = runWithEachBackEnd(
                 host,

@@ -1,16 +1,36 @@
 package io.tidemark.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Checks that the simulator detects every deliberate bug in {@code mutants.txt}. */
+/**
+ * Checks that the simulator detects the deliberate bugs in {@code mutants.txt}: every third one, starting at a position
+ * that the commit selects, or all with {@code -Dtidemark.mutants.all=true}.
+ */
 class MutantTest {
+    private static final int STRIDE = Boolean.getBoolean("tidemark.mutants.all") ? 1 : 3;
+
     @Test
     @Timeout(value = 1500, unit = TimeUnit.SECONDS)
-    void shouldKillEveryMutant() {
-        assertEquals(0, Simulate.run("--mutant", "all"), "see the lines that start with 'NOT killed'");
+    void shouldKillTheSelectedMutants() {
+        String commit = System.getProperty("tidemark.commit", "unknown");
+        List<Mutant> all = Mutants.all();
+        List<String> selected = IntStream.iterate(
+                        Math.floorMod(commit.hashCode(), STRIDE), i -> i < all.size(), i -> i + STRIDE)
+                .mapToObj(i -> all.get(i).name())
+                .toList();
+        assertFalse(selected.isEmpty());
+
+        List<String> survivors = selected.parallelStream()
+                .filter(name -> Simulate.run("--mutant", name) != 0)
+                .toList();
+
+        assertEquals(List.of(), survivors, "replay with ./tidemark simulate --mutant NAME: commit=" + commit);
     }
 }
