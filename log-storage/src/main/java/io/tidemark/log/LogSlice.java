@@ -1,6 +1,5 @@
 package io.tidemark.log;
 
-import io.tidemark.log.core.LogState;
 import io.tidemark.log.core.TailWindow;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.Segment;
@@ -61,7 +60,7 @@ public final class LogSlice implements AutoCloseable {
     /** Hands the batches and the lease over to a tail's window. */
     void moveTo(TailWindow window) {
         final Segment segment = Objects.requireNonNull(source);
-        window.begin(held(), segment.verified(), origin, index, index + length);
+        window.begin(held(), segment, origin, index, index + length);
         if (segment.isCopied()) {
             window.keepUntilCleared();
         }
@@ -74,7 +73,7 @@ public final class LogSlice implements AutoCloseable {
         final StorageException unsupported = segment == null ? null : segment.unsupportedAt(origin + at);
         return unsupported != null
                 ? unsupported
-                : LogState.corrupt(
+                : Segment.corrupt(
                         "file=" + (segment == null ? "none" : segment.path()) + ", position=" + (origin + at), cause);
     }
 

@@ -6,6 +6,8 @@ import io.tidemark.log.core.LogState;
 import io.tidemark.log.core.TailGuard;
 import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.core.TailWindow;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.segment.LogView;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +24,9 @@ import org.agrona.DirectBuffer;
  *
  * <p>A call that throws leaves the position at the first record that was not delivered. After a truncation below the
  * position, every read throws {@link OffsetOutOfRangeException}, even if the log has grown back.
+ *
+ * <p>At offsets whose records salvage has removed, a call throws {@link LostRecordsException} and moves the position
+ * past them.
  *
  * <p>Control batches and the records of aborted Kafka transactions are skipped. Records of a transaction that has no
  * marker in the log are returned.
@@ -51,6 +56,7 @@ public final class LogTail implements AutoCloseable {
     private long readEnd;
     private boolean isFlushedOnly;
     private boolean isInPlace;
+    private boolean skipsLost;
 
     LogTail(Log log, LogState state, long fromOffset) {
         this(log, state, new TailPosition(fromOffset, state.view().generation()));
@@ -59,7 +65,7 @@ public final class LogTail implements AutoCloseable {
     LogTail(Log log, LogState state, TailPosition position) {
         this.log = log;
         this.state = state;
-        this.reader = new LogReader(state);
+        this.reader = LogReader.forTail(state);
         this.position = position;
         this.checkedView = state.view();
         state.signal().opened();
@@ -195,8 +201,9 @@ public final class LogTail implements AutoCloseable {
         return state.unreadable("offset=" + position.offset(), cause);
     }
 
-    /** Copies the available records without waiting. */
+    /** Copies the available records without waiting, and skips lost ones. */
     List<LogRecord> take(int recordsMax) {
+        skipsLost = true;
         try {
             return LogRecord.collect(recordsMax, () -> find() >= 0 ? take() : null);
         } finally {
@@ -394,7 +401,9 @@ public final class LogTail implements AutoCloseable {
         }
         openedAt = batchAt;
         batchAt += batch.wrap(batches, batchAt, batchesEnd - batchAt).sizeInBytes();
-        if (batch.isControl()
+        if (LostBatch.is(batches, openedAt)) {
+            position.passLost(batch, state.partition().toString(), skipsLost);
+        } else if (batch.isControl()
                 || (batch.isTransactional()
                         && state.transactions().isAborted(log, state.view().generation(), batch))) {
             position.raise(batch.nextOffset());
@@ -405,8 +414,13 @@ public final class LogTail implements AutoCloseable {
     }
 
     private void moveWindow() {
+        long expected = Log.NO_OFFSET;
+        if (batchAt > 0) {
+            expected = BatchDescriptor.lastOffset(batches, openedAt) + 1;
+            position.raise(expected);
+        }
         openedAt = 0;
-        if (window.moveTo(batchAt, isInPlace, batch)) {
+        if (window.moveTo(batchAt, expected, isInPlace, batch)) {
             batches = window.buffer();
             batchesEnd = window.length();
             batchAt = 0;

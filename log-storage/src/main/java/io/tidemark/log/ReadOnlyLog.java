@@ -70,7 +70,7 @@ public final class ReadOnlyLog implements AutoCloseable {
 
     /**
      * Returns up to {@code recordsMax} records from an offset, without waiting. It returns fewer once the copies
-     * fill a quarter of the heap.
+     * fill a quarter of the heap. Offsets whose records salvage has removed are skipped.
      *
      * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
      */

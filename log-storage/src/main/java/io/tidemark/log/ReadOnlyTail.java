@@ -1,12 +1,13 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.TruncationHistory;
-import io.tidemark.log.core.LogState;
 import io.tidemark.log.core.TailGuard;
 import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.core.TransactionMarkers;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.log.segment.Segment;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -46,6 +47,7 @@ public final class ReadOnlyTail implements AutoCloseable {
     private long truncatedTo = Long.MAX_VALUE;
     private int emptyReads;
     private boolean isFlushedOnly;
+    private boolean skipsLost;
 
     ReadOnlyTail(ReadOnlyLog log, DirectoryReader reader, NanoClock clock, TailPosition position) {
         this.log = log;
@@ -184,6 +186,7 @@ public final class ReadOnlyTail implements AutoCloseable {
     }
 
     List<LogRecord> take(int recordsMax) {
+        skipsLost = true;
         return LogRecord.collect(recordsMax, () -> find() ? take() : null);
     }
 
@@ -247,7 +250,7 @@ public final class ReadOnlyTail implements AutoCloseable {
         } catch (final MissingCodecException e) {
             throw e;
         } catch (final InvalidBatchException e) {
-            throw LogState.corrupt("directory=" + log + ", offset=" + position.offset(), e);
+            throw Segment.corrupt("directory=" + log + ", offset=" + position.offset(), e);
         } finally {
             if (!isFound) {
                 discard();
@@ -310,7 +313,9 @@ public final class ReadOnlyTail implements AutoCloseable {
             }
             batchAt +=
                     batch.wrap(batches, batchAt, batches.capacity() - batchAt).sizeInBytes();
-            if (!batch.isControl()
+            if (LostBatch.is(batches, batch.index())) {
+                position.passLost(batch, log.toString(), skipsLost);
+            } else if (!batch.isControl()
                     && !(batch.isTransactional() && transactions.isAborted(this::scan, position.generation(), batch))) {
                 batch.streamRecords();
             }

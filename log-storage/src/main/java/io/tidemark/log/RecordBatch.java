@@ -219,7 +219,7 @@ public final class RecordBatch {
         if (!isValid()) {
             throw new CorruptBatchException("batch checksum mismatch: field=crc, stored=0x"
                     + Integer.toHexString(storedChecksum()) + ", baseOffset=" + baseOffset() + ", sizeInBytes=" + size
-                    + "; fetch the batch from another replica");
+                    + "; the bytes have changed since the batch was built");
         }
     }
 

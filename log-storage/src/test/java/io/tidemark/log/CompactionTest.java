@@ -278,6 +278,7 @@ class CompactionTest {
         try (FileHandle file = disk.open(DATA.resolve("table-0/00000000000000000000.log"), OpenMode.WRITE)) {
             file.write(ByteBuffer.allocate(1), table.log.sizeBytes() - 8);
         }
+        table.highWatermark.set(2);
         assertThrows(CorruptLogException.class, table.log::compact);
         assertTrue(table.log.isFailed());
     }

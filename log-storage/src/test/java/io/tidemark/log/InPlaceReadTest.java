@@ -137,8 +137,9 @@ class InPlaceReadTest {
             append(log, 200);
             assertEquals(200, scan(log.tail(0).inPlace()));
             log.compact();
+            // The first batch is now empty.
             flip(0, 100);
-            assertCorruptAt(0, log.tail(0).inPlace());
+            assertCorruptAt(1, log.tail(1).inPlace());
         }
     }
 

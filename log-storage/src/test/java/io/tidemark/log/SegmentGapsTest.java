@@ -62,7 +62,8 @@ class SegmentGapsTest {
         loseSecondOfFourSegments();
         table.config.segmentBytes(8192);
         try (table) {
-            assertThrows(StorageException.class, table.open(disk, CompactedLog.DATA)::compact);
+            assertEquals(0, table.open(disk, CompactedLog.DATA).compact());
+            assertThrows(MissingSegmentException.class, () -> table.log.read(0, 10));
             assertTrue(disk.exists(CompactedLog.DATA.resolve("table-0/00000000000000000002.log")));
         }
     }

@@ -70,6 +70,7 @@ class UnusualDirectoriesTest {
         final ByteArrayOutputStream content = new ByteArrayOutputStream();
         content.writeBytes(bytes(TestBatches.replicated(0, 1, "near")));
         content.writeBytes(bytes(TestBatches.replicated(far, 1, "far")));
+        Files.createFile(log.resolve("tidemark.gaps"));
         Files.write(log.resolve(FIRST + ".log"), content.toByteArray());
         for (final String suffix : List.of(".index", ".timeindex", ".summary")) {
             Files.deleteIfExists(log.resolve(FIRST + suffix));

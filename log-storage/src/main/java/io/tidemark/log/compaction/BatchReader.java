@@ -9,9 +9,12 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.RecordFields;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.BatchScanner;
+import io.tidemark.log.segment.FileWindow;
 import io.tidemark.log.segment.Segment;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -35,9 +38,13 @@ public final class BatchReader {
     private int nextPosition;
     private long nextOffset;
     private long workBytes;
+    private long segmentBaseOffset;
+    private long startOffset;
 
-    /** Moves to before the first batch of a segment. */
-    public void begin(Segment segment, long endOffset) {
+    /** Moves to before the first batch of a segment. Corruption below the log's start offset is skipped. */
+    public void begin(Segment segment, long endOffset, long logStartOffset) {
+        startOffset = logStartOffset;
+        segmentBaseOffset = segment.baseOffset();
         segmentSize = segment.size();
         segmentEndOffset = endOffset;
         nextOffset = segment.baseOffset();
@@ -52,6 +59,38 @@ public final class BatchReader {
 
     /** Reads the next batch from the segment's file. */
     public void next(FileHandle file) throws IOException {
+        try {
+            while (!tryNext(file)) {
+                windowStart = nextPosition;
+                windowEnd = nextPosition;
+            }
+        } catch (final UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Returns false if it has moved past deleted batches that are corrupt. */
+    private boolean tryNext(FileHandle file) throws IOException {
+        try {
+            read(file);
+            return true;
+        } catch (final InvalidBatchException e) {
+            if (nextOffset >= startOffset) {
+                throw e;
+            }
+            final FileWindow bytes = FileWindow.of(file, segmentSize);
+            final int at = BatchOrder.resume(
+                    bytes, BatchOrder.NO_POSITION, position, segmentSize, segmentBaseOffset, segmentEndOffset);
+            if (at == segmentSize || BatchDescriptor.baseOffset(bytes, at) > startOffset) {
+                throw e;
+            }
+            nextPosition = at;
+            nextOffset = BatchDescriptor.baseOffset(bytes, at);
+            return false;
+        }
+    }
+
+    private void read(FileHandle file) throws IOException {
         position = nextPosition;
         final int left = segmentSize - position;
         int at = load(file, Math.min(left, BatchDescriptor.HEADER_LENGTH));
@@ -62,10 +101,14 @@ public final class BatchReader {
             // Checked before the window grows, so that a corrupt length cannot exhaust the heap.
             require(BatchDefect.BAD_CRC);
         }
-        at = load(file, size);
+        // With the header of its successor.
+        final int span = (int) Math.min(left, (long) size + BatchDescriptor.HEADER_LENGTH);
+        at = load(file, span);
         require(BatchValidator.checkCrc(window, at, size, checksum));
         batch.wrap(window, at, size);
-        if (batch.baseOffset() < nextOffset || batch.nextOffset() > segmentEndOffset) {
+        if (batch.nextOffset() > segmentEndOffset
+                || (batch.baseOffset() != nextOffset
+                        && !BatchOrder.fitsAfterGap(window, at, at + span, nextOffset, segmentEndOffset))) {
             throw new InvalidBatchException("field=baseOffset is out of order, stored=" + batch.baseOffset());
         }
         nextOffset = batch.nextOffset();

@@ -7,6 +7,7 @@ import io.tidemark.log.codec.ByteSink;
 import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
 import java.io.IOException;
 import java.util.BitSet;
 import org.agrona.MutableDirectBuffer;
@@ -86,7 +87,9 @@ public final class BatchRewriter {
         if (records > 0 && !BatchDescriptor.isAppendTime(bytes, 0)) {
             bytes.putLong(BatchDescriptor.MAX_TIMESTAMP, batch.baseTimestamp() + maxTimestampDelta, BIG_ENDIAN);
         }
-        if (batch.baseSequence() >= 0) {
+        if (LostBatch.is(batch.buffer(), batch.index())) {
+            bytes.putInt(BatchDescriptor.BASE_SEQUENCE, -1, BIG_ENDIAN);
+        } else if (batch.baseSequence() >= 0) {
             bytes.putInt(
                     BatchDescriptor.BASE_SEQUENCE, (batch.baseSequence() + firstDelta) & Integer.MAX_VALUE, BIG_ENDIAN);
         }

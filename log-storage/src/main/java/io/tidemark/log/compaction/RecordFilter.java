@@ -2,6 +2,7 @@ package io.tidemark.log.compaction;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.codec.RecordStream;
+import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.format.RecordFields;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
@@ -138,6 +139,12 @@ public final class RecordFilter {
             return Verdict.COPY;
         }
         selected.clear();
+        final boolean isLost = LostBatch.is(batch.buffer(), batch.index());
+        if (isLost && batch.lastOffset() >= Math.max(startOffset, tombstonesBelow)) {
+            // Tails report it for as long as they would see a tombstone.
+            firstTombstone = Math.min(firstTombstone, batch.lastOffset());
+            return Verdict.COPY;
+        }
         final boolean isSuperseded = baseOffset >= dirtyFrom
                 && batch.lastOffset() < endOffset
                 && !keys.hasLatest(baseOffset, batch.lastOffset());
@@ -155,7 +162,7 @@ public final class RecordFilter {
                 && !recent.contains(batch.producerId(), baseOffset)) {
             return Verdict.REMOVE;
         }
-        return selected.count() == batch.recordCount() ? Verdict.COPY : Verdict.REWRITE;
+        return selected.count() == batch.recordCount() && !isLost ? Verdict.COPY : Verdict.REWRITE;
     }
 
     private boolean keeps(RecordStream records, long baseOffset) {

@@ -4,7 +4,9 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.MissingCodecException;
+import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.compaction.BatchReader;
 import io.tidemark.log.compaction.BatchRewriter;
 import io.tidemark.log.compaction.CleanedSegment;
@@ -26,14 +28,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * One compaction of a log, in bounded steps: it scans the segments, then rewrites them group by group, oldest first,
  * then writes the checkpoint. Each group is swapped in separately, and the log is valid after each. Segments that
- * retention deletes meanwhile are skipped; a truncation or close cancels the pass. Maintenance thread only.
+ * retention deletes meanwhile are skipped; a truncation or close cancels the pass. So does a corrupt segment,
+ * which later passes {@linkplain SkippedSegments skip} unless the log is a replica. Maintenance thread only.
  */
 public final class CompactionPass {
     private static final int STEP_BYTES = 1 << 20;
 
     private final LogState state;
     private final LogRetention retention;
-    private final ClosedSegments closedSegments;
+    private final SkippedSegments skipped;
+    private final long startOffset;
     private final long truncations;
     private final long tombstonesBelow;
     private final RecordFilter filter;
@@ -53,15 +57,16 @@ public final class CompactionPass {
     CompactionPass(
             LogState state,
             LogRetention retention,
-            ClosedSegments closedSegments,
+            SkippedSegments skipped,
             RecordFilter filter,
             long tombstonesBelow,
             LongConsumer onOpenTransaction) {
         this.onOpenTransaction = onOpenTransaction;
         this.state = state;
         this.retention = retention;
-        this.closedSegments = closedSegments;
+        this.skipped = skipped;
         this.filter = filter;
+        startOffset = state.view().startOffset();
         this.tombstonesBelow = tombstonesBelow;
         truncations = state.truncations();
         rewriter = new BatchRewriter(reader, state.batchBytesMax());
@@ -78,8 +83,12 @@ public final class CompactionPass {
         } catch (final IOException | RuntimeException e) {
             synchronized (state.flushLock()) {
                 if (isGroupValid()) {
-                    failIfCorrupt(segment, e);
-                    throw e;
+                    final CorruptLogException corruption = corruptionOf(segment, e);
+                    if (corruption == null) {
+                        throw e;
+                    }
+                    skipped.add(segment, corruption);
+                    return false;
                 }
             }
             skipDeleted();
@@ -93,17 +102,15 @@ public final class CompactionPass {
         return true;
     }
 
-    private void failIfCorrupt(Segment segment, Exception cause) {
+    private @Nullable CorruptLogException corruptionOf(Segment segment, Exception cause) {
         if (cause instanceof InvalidBatchException invalid && !(cause instanceof MissingCodecException)) {
             final StorageException unsupported = segment.unsupportedAt(reader.position());
             if (unsupported != null) {
                 throw unsupported;
             }
-            final CorruptLogException corruption =
-                    LogState.corrupt("file=" + segment.path() + ", position=" + reader.position(), invalid);
-            closedSegments.fail(segment, corruption);
-            throw corruption;
+            return Segment.corrupt("file=" + segment.path() + ", position=" + reader.position(), invalid);
         }
+        return cause instanceof MissingSegmentException missing ? missing : null;
     }
 
     private boolean isCancelled() {
@@ -115,7 +122,7 @@ public final class CompactionPass {
     }
 
     private boolean isGroupValid() {
-        return !isCancelled() && closedSegments.holds(group.get(0));
+        return !isCancelled() && state.view().contains(group.get(0));
     }
 
     private void skipDeleted() {
@@ -131,19 +138,20 @@ public final class CompactionPass {
                 return false;
             }
             final LogView view = state.view();
+            passSkipped(view);
             if (isScanning && groupEnd >= filter.endOffset()) {
                 isScanning = false;
                 groupEnd = 0;
+                passSkipped(view);
             }
             final int first = view.floor(groupEnd);
             final long base = view.segment(first).baseOffset();
             if (base >= filter.endOffset()) {
                 state.removal().removeExpired();
-                state.storeCleanerCheckpoint(state.cleanerCheckpoint()
-                        .after(
-                                filter.endOffset(),
-                                filter.firstTombstone(),
-                                state.storeClock().nowMs()));
+                state.storeCleanerCheckpoint(skipped.after(
+                        filter.endOffset(),
+                        filter.firstTombstone(),
+                        state.storeClock().nowMs()));
                 if (filter.openTransaction() != Long.MAX_VALUE) {
                     onOpenTransaction.accept(filter.openTransaction());
                 }
@@ -158,21 +166,30 @@ public final class CompactionPass {
         return true;
     }
 
+    private void passSkipped(LogView view) {
+        for (int i = view.floor(groupEnd); skipped.contains(view.segment(i)) && view.segment(i) != view.active(); i++) {
+            groupEnd = view.segment(i + 1).baseOffset();
+        }
+    }
+
     private long mergeEnd(long baseOffset) {
         final LogConfig config = state.config();
         final long retentionMs =
                 config.cleanupPolicy().deletes() ? state.retentionRules().ageMaxMs() : Long.MAX_VALUE;
         final LogFacts facts = retention.facts(state.storeClock().nowMs());
-        return CompactionPolicy.mergeEnd(facts, baseOffset, filter.endOffset(), config.segmentBytes(), retentionMs);
+        final long endOffset = Math.min(filter.endOffset(), skipped.firstFrom(baseOffset));
+        return CompactionPolicy.mergeEnd(facts, baseOffset, endOffset, config.segmentBytes(), retentionMs);
     }
 
     private void begin(int number) {
         current = number;
         if (number < group.size()) {
-            reader.begin(
-                    group.get(number),
-                    number + 1 < group.size() ? group.get(number + 1).baseOffset() : groupEnd);
+            reader.begin(group.get(number), endOfCurrent(), startOffset);
         }
+    }
+
+    private long endOfCurrent() {
+        return current + 1 < group.size() ? group.get(current + 1).baseOffset() : groupEnd;
     }
 
     private void read(Segment segment) throws IOException {
@@ -187,6 +204,9 @@ public final class CompactionPass {
                     return;
                 }
                 reader.next(file);
+                if (!reader.hasNext()) {
+                    requireNoneMissing(segment);
+                }
                 if (!isScanning) {
                     rewrite(filter.filter(reader, isLast && !reader.hasNext(), rewriter));
                 } else if (!filter.scan(reader)) {
@@ -194,15 +214,20 @@ public final class CompactionPass {
                 }
             }
         }
-        if (current + 1 < group.size()) {
-            // Merging would hide a missing segment, because gaps within a segment are legal.
-            final CorruptLogException missing = closedSegments.checkNoneMissing(
-                    segment, reader.nextOffset(), group.get(current + 1).baseOffset());
-            if (missing != null) {
-                throw missing;
-            }
+        if (segment.size() == 0) {
+            requireNoneMissing(segment);
         }
         begin(current + 1);
+    }
+
+    /** Merging would hide a missing segment or a lowered offset, because gaps within a segment are legal. */
+    private void requireNoneMissing(Segment segment) throws IOException {
+        final Path directory = state.files().directory();
+        final long nextBase = endOfCurrent();
+        if (Math.max(reader.nextOffset(), state.view().startOffset()) < nextBase
+                && !SegmentGaps.isLegal(state.files().fileSystem(), directory, segment.baseOffset(), nextBase)) {
+            throw SegmentGaps.missing(directory, reader.nextOffset(), nextBase);
+        }
     }
 
     private void rewrite(RecordFilter.Verdict verdict) throws IOException {

@@ -22,7 +22,7 @@ public final class LogCleaner {
     private final Log log;
     private final LogState state;
     private final LogRetention retention;
-    private final ClosedSegments closedSegments;
+    private final SkippedSegments skipped;
     private long retryAtMs = Long.MIN_VALUE;
     /** The store's size limit asks for compaction up to this offset, regardless of the dirty ratio. */
     private long wantedBelow;
@@ -38,7 +38,7 @@ public final class LogCleaner {
         this.log = log;
         this.state = state;
         this.retention = retention;
-        this.closedSegments = closedSegments;
+        skipped = new SkippedSegments(state, closedSegments);
     }
 
     /** Whether background compaction applies to the log now. */
@@ -73,7 +73,7 @@ public final class LogCleaner {
                 && !state.isClosed()
                 && !state.isFailed()
                 && !isAtOpenTransaction()
-                && log.cleanedOffset() < Math.min(wantedBelow, log.logEndOffset());
+                && reachedOffset() < Math.min(wantedBelow, log.logEndOffset());
     }
 
     /** Returns the size of the segments that a forced compaction would compact for the first time. */
@@ -97,15 +97,20 @@ public final class LogCleaner {
         return count;
     }
 
+    /** The cleaned offset, or a higher one if corrupt segments were skipped. */
+    private long reachedOffset() {
+        return Math.max(log.cleanedOffset(), skipped.reachedOffset());
+    }
+
     private boolean isDirty(LogFacts facts, int segment) {
         return (segment + 1 < facts.segmentCount() ? facts.baseOffset(segment + 1) : facts.endOffset())
-                > log.cleanedOffset();
+                > reachedOffset();
     }
 
     private boolean isAtOpenTransaction() {
         final OpenTransaction open = openTransaction;
         return open != null
-                && open.offset == log.cleanedOffset()
+                && open.offset == reachedOffset()
                 && open.truncations == state.truncations()
                 && open.markersAppended == state.transactions().markersAppended();
     }
@@ -132,6 +137,7 @@ public final class LogCleaner {
                 return null;
             }
             createCheckpoint();
+            skipped.refresh();
             final long tombstoneLimit = state.tombstoneLimit();
             storeTombstoneLimit(tombstoneLimit);
             final long nowMs = state.storeClock().nowMs();
@@ -139,9 +145,9 @@ public final class LogCleaner {
             final CompactionPolicy.Plan plan = CompactionPolicy.plan(
                     retention.facts(nowMs),
                     state.config(),
-                    state.cleanerCheckpoint(),
-                    new CompactionPolicy.Limits(stableOffset(view), tombstoneLimit),
-                    log.cleanedOffset() < Math.max(forcedBelow, wantedBelow),
+                    skipped.progress(),
+                    new CompactionPolicy.Limits(stableOffset(view), Math.min(tombstoneLimit, skipped.first())),
+                    reachedOffset() < Math.max(forcedBelow, wantedBelow),
                     nowMs);
             if (plan == null) {
                 return null;
@@ -156,7 +162,7 @@ public final class LogCleaner {
             return new CompactionPass(
                     state,
                     retention,
-                    closedSegments,
+                    skipped,
                     filter,
                     plan.tombstonesBelow(),
                     offset -> stopAt(new OpenTransaction(offset, truncations, markers)));
@@ -213,7 +219,7 @@ public final class LogCleaner {
                     break;
                 }
                 runToEnd(pass);
-            } while (log.cleanedOffset() < endOffset);
+            } while (reachedOffset() < endOffset);
         } catch (final FileInUseException e) {
             throw state.noDescriptor("log was not compacted", e);
         } catch (final NoSpaceException | NoDescriptorException e) {

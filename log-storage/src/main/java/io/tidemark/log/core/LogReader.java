@@ -1,7 +1,6 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.BatchHandler;
-import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
@@ -9,16 +8,14 @@ import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.function.ToLongFunction;
 import org.agrona.DirectBuffer;
 
@@ -32,13 +29,26 @@ public final class LogReader {
     private static final int COPIED_WALK_BYTES = 64 << 10;
 
     private final LogState state;
+    private final CheckedWalk walk;
+    private final boolean checksAll;
 
     public LogReader(LogState state) {
+        this(state, true);
+    }
+
+    private LogReader(LogState state, boolean checksAll) {
+        this.checksAll = checksAll;
         this.state = state;
+        this.walk = new CheckedWalk(state);
+    }
+
+    /** Returns a reader that leaves it to a {@link TailWindow} to check the offsets after a read's first batch. */
+    public static LogReader forTail(LogState state) {
+        return new LogReader(state, false);
     }
 
     /**
-     * Reads whole batches.
+     * Reads whole batches whose offsets are right. They end before a corrupt header, for which the next read throws.
      *
      * @return false when there is no such batch
      */
@@ -128,7 +138,7 @@ public final class LogReader {
             final Segment segment = view.segment(i);
             final int size = segment.size();
             if (size == 0) {
-                requireNoSegmentMissing(view, i, fromOffset);
+                walk.requireNoSegmentMissing(segment, fromOffset);
                 continue;
             }
             final MappedFile mapping = segment.acquire();
@@ -138,13 +148,13 @@ public final class LogReader {
             }
             boolean isTaken = false;
             try {
+                final DirectBuffer buffer = mapping.buffer();
                 final int known = Internals.get().positionAfter(into, segment, fromOffset);
-                final int from = known >= 0 ? known : segment.positionOf(mapping.buffer(), fromOffset, size);
+                final int from = known >= 0 && continuesAt(buffer, known, size, fromOffset)
+                        ? known
+                        : walk.seek(segment, buffer, fromOffset, size);
                 if (from < size) {
                     isTaken = take(segment, mapping, from, maxBytes, bound, into);
-                    if (!isTaken && i + 1 < view.segmentCount()) {
-                        requireBelow(view.segment(i + 1).baseOffset(), segment, mapping.buffer(), from);
-                    }
                     return isTaken;
                 }
             } finally {
@@ -152,69 +162,56 @@ public final class LogReader {
                     mapping.release();
                 }
             }
-            requireNoSegmentMissing(view, i, fromOffset);
+            walk.requireNoSegmentMissing(segment, fromOffset);
         }
         return false;
     }
 
-    /** Called for a segment that has no batch at or after the offset. */
-    private void requireNoSegmentMissing(LogView view, int number, long offset) {
-        if (number + 1 == view.segmentCount()) {
-            return;
-        }
-        final Path directory = state.files().directory();
-        final long base = view.segment(number).baseOffset();
-        final long nextBase = view.segment(number + 1).baseOffset();
-        try {
-            if (!SegmentGaps.isLegal(state.files().fileSystem(), directory, base, nextBase)) {
-                throw SegmentGaps.missing(directory, Math.max(base, offset), nextBase);
-            }
-        } catch (final IOException e) {
-            throw new StorageException("log cannot be read: directory=" + directory + "; check the disk", e);
-        }
+    private static boolean continuesAt(DirectBuffer buffer, int at, int size, long offset) {
+        return BatchOrder.sizeAt(buffer, at, size) > 0 && BatchDescriptor.baseOffset(buffer, at) == offset;
     }
 
-    /** The checksum does not cover the base offset, and one that is too large would look like the read limit. */
-    private static void requireBelow(long nextBase, Segment segment, DirectBuffer buffer, int at) {
-        if (BatchDescriptor.lastOffset(buffer, at) >= nextBase) {
-            throw new CorruptLogException("batch reaches into the next segment: file=" + segment.path() + ", position="
-                    + at + ", field=baseOffset, stored=" + BatchDescriptor.baseOffset(buffer, at) + ", nextSegment="
-                    + nextBase + "; the file is corrupt, fetch the log from another replica");
-        }
-    }
-
-    /** Collects batches from a position. If there are any, the slice takes over the mapping reference. */
-    private static boolean take(
-            Segment segment, MappedFile mapping, int from, int maxBytes, long bound, LogSlice into) {
+    /**
+     * Collects batches from one whose offset is right. If there are any, the slice takes over the mapping reference.
+     */
+    private boolean take(Segment segment, MappedFile mapping, int from, int maxBytes, long bound, LogSlice into) {
         final DirectBuffer buffer = mapping.buffer();
         // A writer may have opened the segment and appended since this read-only mapping was acquired.
         final int size = Math.min(segment.size(), buffer.capacity());
-        final long target = from + (long) (buffer instanceof FileView view ? view.limit(maxBytes) : maxBytes);
+        final long target = from + (long) (buffer instanceof FileView file ? file.limit(maxBytes) : maxBytes);
+        final long baseOffset = BatchDescriptor.baseOffset(buffer, from);
+        final int ordered = checksAll ? segment.verified().endOfOrdered(from) : Integer.MAX_VALUE;
         int at = from;
-        long nextOffset = Log.NO_OFFSET;
-        // Skip ahead by the index and scan only the last interval.
-        final long entry = segment.entryAtPosition(buffer, target, size);
+        long nextOffset = baseOffset;
+        // Skip ahead by the index, as far as no offset needs a check.
+        final long entry = segment.entryAtPosition(buffer, Math.min(target, ordered), size);
         if (entry != OffsetIndex.NO_ENTRY
                 && OffsetIndex.position(entry) > from
                 && segment.baseOffset() + OffsetIndex.relativeOffset(entry) < bound) {
             at = OffsetIndex.position(entry);
             nextOffset = BatchDescriptor.baseOffset(buffer, at);
         }
-        while (at < size) {
-            final int bytes = segment.batchSizeAt(buffer, at, size);
+        while (at < size && nextOffset < bound) {
+            final int bytes = walk.sizeIfInOrder(segment, buffer, at, size, nextOffset);
+            if (bytes < 0 || (at > from && at + (long) bytes > target)) {
+                break;
+            }
             final long lastOffset = BatchDescriptor.lastOffset(buffer, at);
-            if (lastOffset >= bound || (at > from && at + (long) bytes > target)) {
+            if (lastOffset >= bound || lastOffset < nextOffset) {
                 break;
             }
             at += bytes;
             nextOffset = lastOffset + 1;
         }
         if (at == from) {
+            requireBeyondLimit(segment, buffer, from, size);
             return false;
         }
-        final long baseOffset = BatchDescriptor.baseOffset(buffer, from);
-        if (buffer instanceof FileView view) {
-            Internals.get().take(into, view.lease(from, at - from), 0, at - from, baseOffset, nextOffset);
+        if (at > ordered) {
+            segment.verified().addOrdered(from, at);
+        }
+        if (buffer instanceof FileView file) {
+            Internals.get().take(into, file.lease(from, at - from), 0, at - from, baseOffset, nextOffset);
             Internals.get().rememberSource(into, segment, from);
             mapping.release();
         } else {
@@ -222,6 +219,19 @@ public final class LogReader {
             Internals.get().rememberSource(into, segment, 0);
         }
         return true;
+    }
+
+    /** A corrupt last offset would look like the limit of the read. */
+    private void requireBeyondLimit(Segment segment, DirectBuffer buffer, int at, int size) {
+        final long lastOffset = BatchDescriptor.lastOffset(buffer, at);
+        if (BatchOrder.sizeAt(buffer, at, size) < 0) {
+            throw segment.noBatchAt(buffer, at, size);
+        }
+        if (lastOffset < BatchDescriptor.baseOffset(buffer, at)
+                || lastOffset >= walk.endOf(segment)
+                || !CheckedWalk.isIntact(segment, buffer, at, size)) {
+            throw segment.corruptAt("batch has an invalid last offset", at, "lastOffset=" + lastOffset);
+        }
     }
 
     /**
@@ -236,7 +246,7 @@ public final class LogReader {
             long found = Log.NO_OFFSET;
             StorageException problem = null;
             try {
-                found = new TimestampSearch(view, timestamp).run();
+                found = new TimestampSearch(walk, view, timestamp).run();
                 requireNoneMissingBefore(view, found);
             } catch (final StorageException e) {
                 problem = e;
@@ -256,12 +266,15 @@ public final class LogReader {
 
     /** If a search ends at the first batch after a missing segment, the right answer may have been in that segment. */
     private void requireNoneMissingBefore(LogView view, long found) {
-        final long base = view.segment(view.floor(found)).baseOffset();
-        if (found == Log.NO_OFFSET || base <= view.startOffset()) {
+        final Segment segment = found == Log.NO_OFFSET ? view.active() : view.segment(view.floor(found));
+        final long base = segment.baseOffset();
+        if (base <= view.startOffset()) {
             return;
         }
         try (LogSlice first = new LogSlice()) {
-            if (readView(view, base, 1, Long.MAX_VALUE, first) && found < first.nextOffset()) {
+            if (found == Log.NO_OFFSET
+                    ? segment.size() == 0
+                    : readView(view, base, 1, Long.MAX_VALUE, first) && found < first.nextOffset()) {
                 readView(view, base - 1, 1, Long.MAX_VALUE, first);
             }
         }
@@ -284,7 +297,7 @@ public final class LogReader {
 
     /** See {@link Log#offsetOfMaxTimestamp}. */
     public long offsetOfMaxTimestamp(long endOffset) {
-        return inStableView(view -> new MaxTimestampSearch(view, endOffset).run());
+        return inStableView(view -> new MaxTimestampSearch(walk, view, endOffset).run());
     }
 
     /** Repeats a search until the segments have not changed during it. */

@@ -26,13 +26,15 @@ final class MaxTimestampSearch {
 
     private record Candidate(Segment segment, int size, long maxTimestamp) {}
 
+    private final CheckedWalk walk;
     private final LogView view;
     private final long startOffset;
     private final long endOffset;
     private long bestTimestamp = BatchDescriptor.NO_TIMESTAMP;
     private long bestOffset = Log.NO_OFFSET;
 
-    MaxTimestampSearch(LogView view, long endOffset) {
+    MaxTimestampSearch(CheckedWalk walk, LogView view, long endOffset) {
+        this.walk = walk;
         this.view = view;
         this.startOffset = view.startOffset();
         this.endOffset = Math.min(endOffset, view.endOffset());
@@ -48,7 +50,8 @@ final class MaxTimestampSearch {
             final Segment segment = view.segment(i);
             final int size = segment.size();
             if (size > 0) {
-                candidates.add(new Candidate(segment, size, segment.maxTimestamp()));
+                final long known = segment.maxTimestamp();
+                candidates.add(new Candidate(segment, size, segment.hasAllTimes() ? known : Long.MAX_VALUE));
             }
         }
         // In this order, the first segment usually rules out all others.
@@ -78,10 +81,10 @@ final class MaxTimestampSearch {
             int chosen = NO_POSITION;
             long chosenTimestamp = BatchDescriptor.NO_TIMESTAMP;
             int at = firstPosition(segment, buffer, candidate.size());
-            while (at < candidate.size()
-                    && BatchDescriptor.baseOffset(buffer, at) < endOffset
-                    && chosenTimestamp < candidate.maxTimestamp()) {
-                final int bytes = segment.batchSizeAt(buffer, at, candidate.size());
+            long next = at < candidate.size() ? BatchDescriptor.baseOffset(buffer, at) : endOffset;
+            while (at < candidate.size() && next < endOffset && chosenTimestamp < candidate.maxTimestamp()) {
+                final int bytes = walk.verifiedSizeOf(segment, buffer, at, candidate.size(), next);
+                next = BatchDescriptor.lastOffset(buffer, at) + 1;
                 if (!isWhole(buffer, at)) {
                     readRecords(segment, buffer, at);
                 } else if (BatchDescriptor.maxTimestamp(buffer, at) > chosenTimestamp) {
@@ -101,13 +104,13 @@ final class MaxTimestampSearch {
     /** The batch of a time index entry is newer than all before it, so those matter only if it lacks records. */
     private int firstPosition(Segment segment, DirectBuffer buffer, int size) {
         final long entry = segment.timesForReader().entryBefore(endOffset - segment.baseOffset());
-        if (entry != TimeIndex.NO_ENTRY) {
-            final int at = segment.positionOf(buffer, segment.baseOffset() + entry, size);
+        if (entry != TimeIndex.NO_ENTRY && segment.hasAllTimes() && segment.baseOffset() + entry >= startOffset) {
+            final int at = walk.seek(segment, buffer, segment.baseOffset() + entry, size);
             if (at < size && isWhole(buffer, at)) {
                 return at;
             }
         }
-        return segment.positionOf(buffer, Math.max(startOffset, segment.baseOffset()), size);
+        return walk.seek(segment, buffer, Math.max(startOffset, segment.baseOffset()), size);
     }
 
     /** Returns whether the header's maximum timestamp is that of a record in the range. */
@@ -134,7 +137,7 @@ final class MaxTimestampSearch {
         } catch (final InvalidBatchException e) {
             throw new CorruptLogException(
                     "records cannot be parsed: file=" + segment.path() + ", position=" + at + ", problem="
-                            + e.getMessage(),
+                            + e.getMessage() + Segment.ADVICE,
                     e);
         }
     }

@@ -1,5 +1,7 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.LostRecordsException;
+import io.tidemark.log.RecordBatch;
 import io.tidemark.log.checkpoint.TruncationHistory;
 
 /**
@@ -27,6 +29,19 @@ public final class TailPosition {
 
     public void raise(long offset) {
         this.offset = Math.max(this.offset, offset);
+    }
+
+    /**
+     * Moves past a {@link io.tidemark.log.format.LostBatch}.
+     *
+     * @throws LostRecordsException if that skips offsets, unless {@code isSilent}
+     */
+    public void passLost(RecordBatch lost, String log, boolean isSilent) {
+        final long from = Math.max(offset, lost.baseOffset());
+        raise(lost.nextOffset());
+        if (!isSilent && from < lost.nextOffset()) {
+            throw new LostRecordsException(log, from, lost.nextOffset());
+        }
     }
 
     /** Starts again at an offset, like a new tail. */

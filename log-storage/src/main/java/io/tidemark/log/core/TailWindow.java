@@ -5,6 +5,8 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.segment.BatchOrder;
+import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.VerifiedBytes;
 import java.lang.ref.Cleaner;
 import java.util.Objects;
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Moves over the batches of one read, and shows a tail only verified bytes. Batches are copied to the heap and
  * checksummed there. Very large batches, and verified ones if the tail reads in place, are shown through a view of the
  * mapping, which is empty whenever no lease is held. Not thread-safe, except for {@link #abandon}.
+ *
+ * <p>A window ends before a batch whose offset is in doubt. The tail then reads again, which decides on that batch.
  *
  * <p>A fault on a mapped page does not stop compiled code: the access is skipped, and the JVM throws {@link
  * InternalError} later. Every copy therefore checks that it completed, and each page is tried before it is shown.
@@ -47,7 +51,7 @@ public final class TailWindow {
     private byte[] bytes = new byte[Long.BYTES];
     private final UnsafeBuffer copy = new UnsafeBuffer(bytes);
     private @Nullable MappedFile mapping;
-    private @Nullable VerifiedBytes verified;
+    private @Nullable Segment segment;
     /** The position in the segment at which the mapping begins. */
     private int origin;
     /** Indexes in the mapping. */
@@ -64,10 +68,10 @@ public final class TailWindow {
     private volatile boolean isAbandoned;
 
     /** Places an empty window before the batches of a read. Takes a lease, while the caller still holds its own. */
-    public void begin(MappedFile file, VerifiedBytes verifiedBytes, int position, int from, int to) {
+    public void begin(MappedFile file, Segment source, int position, int from, int to) {
         clear();
         mapping = file;
-        verified = verifiedBytes;
+        segment = source;
         origin = position;
         start = from;
         readEnd = to;
@@ -108,18 +112,19 @@ public final class TailWindow {
     /**
      * Moves the batch at an index to index 0, with as many after it as fit.
      *
+     * @param expected the end of the batch before it; not used for the first batch of a read, which was checked
      * @param batch a view for this call to use
-     * @return false if the file was unmapped and must be read again
+     * @return false if the batch must be read again, because it follows a gap or the file was unmapped
      * @throws io.tidemark.log.InvalidBatchException if that batch is corrupt
      */
-    public boolean moveTo(int index, boolean isInPlace, RecordBatch batch) {
+    public boolean moveTo(int index, long expected, boolean isInPlace, RecordBatch batch) {
         start += index;
         length = 0;
         if (!retain()) {
             return false;
         }
         final DirectBuffer file = Objects.requireNonNull(mapping).buffer();
-        final VerifiedBytes known = Objects.requireNonNull(verified);
+        final VerifiedBytes known = Objects.requireNonNull(segment).verified();
         final int size = batch.wrap(file, start, readEnd - start).sizeInBytes();
         final int wanted = Math.min(Math.max(size, stepBytes), readEnd - start);
         stepBytes = Math.min(2 * stepBytes, STEP_BYTES_MAX);
@@ -127,6 +132,9 @@ public final class TailWindow {
         if (trusted >= size) {
             showMapped(file, Math.min(wanted, trusted));
             return true;
+        }
+        if (index > 0 && batch.baseOffset() != expected) {
+            return false;
         }
         if (size > COPY_BYTES_MAX) {
             batch.ensureValid();
@@ -171,9 +179,10 @@ public final class TailWindow {
         }
     }
 
-    /** Returns the end of the copied batches that are whole and match their checksums. */
+    /** Returns the end of the copied batches that are whole, match their checksums and are known to be in order. */
     private int validBytes(int count) {
         final byte[] array = bytes;
+        long expected = BatchDescriptor.baseOffset(copy, 0);
         int at = 0;
         while (count - at >= BatchDescriptor.HEADER_LENGTH) {
             final long size = BatchDescriptor.sizeInBytes(copy, at);
@@ -185,9 +194,21 @@ public final class TailWindow {
             if ((int) crc.getValue() != copy.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN)) {
                 break;
             }
+            final long base = BatchDescriptor.baseOffset(copy, at);
+            if (base != expected && !fitsAfterGap(at, count, expected)) {
+                break;
+            }
+            expected = base + copy.getInt(at + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN) + 1;
             at += (int) size;
         }
         return at;
+    }
+
+    /** Decides only if the copy has the successor. */
+    private boolean fitsAfterGap(int at, int count, long expected) {
+        return Objects.requireNonNull(segment).areGapsLegal()
+                && count - at - BatchDescriptor.sizeInBytes(copy, at) >= BatchDescriptor.HEADER_LENGTH
+                && BatchOrder.fitsAfterGap(copy, at, count, expected, Long.MAX_VALUE);
     }
 
     /** A copy that faults leaves the rest of the array unchanged, and that may hold valid batches of an earlier one. */
@@ -214,8 +235,8 @@ public final class TailWindow {
 
     /** Makes every reader verify the segment again. */
     public void distrust() {
-        if (verified != null) {
-            verified.forget();
+        if (segment != null) {
+            segment.verified().forget();
         }
     }
 
@@ -265,7 +286,7 @@ public final class TailWindow {
             release(keptCopy);
         }
         mapping = null;
-        verified = null;
+        segment = null;
         origin = 0;
         start = 0;
         readEnd = 0;

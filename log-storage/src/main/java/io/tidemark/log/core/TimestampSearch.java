@@ -20,11 +20,13 @@ import org.agrona.DirectBuffer;
  * timestamp, seeks with the time index, then scans batch headers and records. Single use, one thread.
  */
 final class TimestampSearch {
+    private final CheckedWalk walk;
     private final LogView view;
     private final long timestamp;
     private final long endOffset;
 
-    TimestampSearch(LogView view, long timestamp) {
+    TimestampSearch(CheckedWalk walk, LogView view, long timestamp) {
+        this.walk = walk;
         this.view = view;
         this.timestamp = timestamp;
         this.endOffset = view.endOffset();
@@ -39,7 +41,7 @@ final class TimestampSearch {
         for (int i = view.floor(view.startOffset()); i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
             final int size = segment.size();
-            if (size > 0 && segment.maxTimestamp() >= timestamp) {
+            if (size > 0 && (segment.maxTimestamp() >= timestamp || !segment.hasAllTimes())) {
                 final long found = in(segment, size);
                 if (found != Log.NO_OFFSET) {
                     return found;
@@ -57,11 +59,16 @@ final class TimestampSearch {
         }
         try {
             final long older = segment.offsetBelow(timestamp);
-            final long first = older == TimeIndex.NO_ENTRY ? segment.baseOffset() : segment.baseOffset() + older + 1;
+            final long first = older == TimeIndex.NO_ENTRY || !segment.hasAllTimes()
+                    ? segment.baseOffset()
+                    : segment.baseOffset() + older + 1;
             final DirectBuffer buffer = mapping.buffer();
-            int at = segment.positionOf(buffer, Math.max(first, view.startOffset()), size);
-            while (at < size && BatchDescriptor.baseOffset(buffer, at) < endOffset) {
-                final int bytes = segment.batchSizeAt(buffer, at, size);
+            long next = Math.max(first, view.startOffset());
+            int at = next < endOffset ? walk.seek(segment, buffer, next, size) : size;
+            next = at < size ? BatchDescriptor.baseOffset(buffer, at) : next;
+            while (at < size && next < endOffset) {
+                final int bytes = walk.verifiedSizeOf(segment, buffer, at, size, next);
+                next = BatchDescriptor.lastOffset(buffer, at) + 1;
                 if (BatchDescriptor.maxTimestamp(buffer, at) >= timestamp) {
                     final long found = inBatch(segment, FileView.batchAt(buffer, at, bytes), at, bytes);
                     if (found != Log.NO_OFFSET) {
@@ -93,7 +100,7 @@ final class TimestampSearch {
         } catch (final InvalidBatchException e) {
             throw new CorruptLogException(
                     "records cannot be parsed: file=" + segment.path() + ", position=" + at + ", problem="
-                            + e.getMessage(),
+                            + e.getMessage() + Segment.ADVICE,
                     e);
         }
     }

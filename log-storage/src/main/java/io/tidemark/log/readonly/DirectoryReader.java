@@ -54,7 +54,7 @@ public final class DirectoryReader {
 
     public DirectoryReader(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
         files = new LogFiles(fileSystem, dataDirectory, partition);
-        reader = new SegmentReader(fileSystem, files.directory());
+        reader = new SegmentReader(fileSystem, files);
     }
 
     public long startOffset() {
@@ -67,7 +67,7 @@ public final class DirectoryReader {
             final SegmentReader.Result last = readLast(listing.bases());
             final long end = Math.max(last.endOffset(), start);
             final long flushed = files.recoveryPoint();
-            return end < flushed ? lost(last, end, flushed) : Outcome.of(end);
+            return end < flushed || last.isCorrupt() ? lost(last, end, flushed) : Outcome.of(end);
         });
     }
 
@@ -172,7 +172,7 @@ public final class DirectoryReader {
         long end = start;
         Outcome<DirectBuffer> incomplete = null;
         long incompleteEnd = 0;
-        SegmentReader.Result result = new SegmentReader.Result(empty, start, null);
+        SegmentReader.Result result = new SegmentReader.Result(empty, start);
         for (Long base = segments.floor(offset); base != null; base = segments.higher(base)) {
             final Long next = segments.higher(base);
             result = reader.read(base, next == null ? Long.MAX_VALUE : next, offset);
@@ -194,7 +194,7 @@ public final class DirectoryReader {
         if (incomplete != null && incompleteEnd < flushed) {
             return incomplete;
         }
-        if (end < flushed) {
+        if (end < flushed || result.isCorrupt()) {
             return lost(result, end, flushed);
         }
         return offset > end ? outOfRange(offset, start, end) : Outcome.of(empty);
@@ -202,7 +202,7 @@ public final class DirectoryReader {
 
     private SegmentReader.Result readLast(NavigableSet<Long> segments) throws IOException {
         return segments.isEmpty()
-                ? new SegmentReader.Result(empty, 0, null)
+                ? new SegmentReader.Result(empty, 0)
                 : reader.read(segments.last(), Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
@@ -223,7 +223,8 @@ public final class DirectoryReader {
             return missing(fromOffset, nextOffset);
         }
         final String message = "log is corrupt: offset=" + result.endOffset() + ", " + result.defect()
-                + "; after a machine failure open it for writing first, otherwise run 'tidemark log verify'";
+                + "; after a machine failure open it for writing first, otherwise run Log.salvage or"
+                + " 'tidemark log salvage'";
         return Outcome.error(message, new CorruptLogException(message));
     }
 

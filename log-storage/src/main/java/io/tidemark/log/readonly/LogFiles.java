@@ -40,6 +40,7 @@ final class LogFiles {
     private final SealedOffsets starts;
     private final SealedOffsets recoveryPoints;
     private Optional<UUID> topicId = Optional.empty();
+    private volatile boolean mayHaveGaps;
 
     LogFiles(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
         this.fileSystem = fileSystem;
@@ -112,6 +113,14 @@ final class LogFiles {
 
     boolean isLegalGap(long base, long nextBase) throws IOException {
         return SegmentGaps.isLegal(fileSystem, directory, base, nextBase);
+    }
+
+    /** A marker precedes the first legal gap within a segment, so only a positive answer is kept. */
+    boolean mayHaveGaps() throws IOException {
+        if (!mayHaveGaps && SegmentGaps.mayBeInsideSegments(fileSystem, directory)) {
+            mayHaveGaps = true;
+        }
+        return mayHaveGaps;
     }
 
     TruncationHistory truncations() throws IOException {

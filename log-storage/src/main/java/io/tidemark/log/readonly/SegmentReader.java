@@ -7,6 +7,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.readonly.BatchLocator.Seen;
 import io.tidemark.log.segment.BatchScanner;
+import io.tidemark.log.segment.OrderedScanner;
 import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.UnsupportedBatch;
 import java.io.IOException;
@@ -30,17 +31,24 @@ final class SegmentReader {
      * @param batches whole batches; empty if the segment has none for the offset
      * @param endOffset the offset after the last valid batch that was scanned
      * @param defect what stopped the scan before the end of the file; normal at the end of an active segment
+     * @param isCorrupt whether the defect cannot be a write in progress
      */
     record Result(
-            DirectBuffer batches, long endOffset, @Nullable String defect) {}
+            DirectBuffer batches, long endOffset, @Nullable String defect, boolean isCorrupt) {
+        Result(DirectBuffer batches, long endOffset) {
+            this(batches, endOffset, null, false);
+        }
+    }
 
     private final FileSystem fileSystem;
     private final Path directory;
+    private final LogFiles files;
     private final BatchLocator locator;
 
-    SegmentReader(FileSystem fileSystem, Path directory) {
+    SegmentReader(FileSystem fileSystem, LogFiles files) {
         this.fileSystem = fileSystem;
-        this.directory = directory;
+        this.files = files;
+        directory = files.directory();
         locator = new BatchLocator(fileSystem, directory);
     }
 
@@ -53,16 +61,60 @@ final class SegmentReader {
         try (FileHandle file = fileSystem.open(path, FileSystem.OpenMode.READ)) {
             final int limit = (int) Math.min(file.size(), marker == null ? Integer.MAX_VALUE : marker.sizeBytes());
             final BatchLocator.Start start = locator.find(file, base, limit, offset);
-            final BatchScanner scanner = new BatchScanner(file, start.position(), limit, true);
             final List<Seen> found = new ArrayList<>();
             // A merged file overlaps the segments that it replaces, until they are deleted in ascending order.
             final boolean isMerging =
                     fileSystem.exists(directory.resolve(SegmentFileName.of(base, SegmentFileName.MERGE)));
-            final long end = scan(scanner, start.offset(), isMerging ? Long.MAX_VALUE : nextBase, offset, found);
-            if (!found.isEmpty()) {
-                return new Result(copy(file, path, found), end, null);
+            final long endOffset = isMerging ? Long.MAX_VALUE : nextBase;
+            final GapCheck gaps = new GapCheck(base, limit, endOffset);
+            final OrderedScanner scanner =
+                    new OrderedScanner(file, (int) start.position(), limit, start.offset(), endOffset, gaps);
+            scan(scanner, offset, found);
+            // Above the recovery point, only unused bytes or a write in progress can follow.
+            while (found.isEmpty()
+                    && scanner.nextOffset() < offset
+                    && (nextBase != Long.MAX_VALUE || scanner.nextOffset() < files.recoveryPoint())
+                    && scanner.skipCorruptionBelow(offset)) {
+                scan(scanner, offset, found);
             }
-            return new Result(new UnsafeBuffer(new byte[0]), end, defect(scanner, file, path, limit));
+            if (!found.isEmpty()) {
+                return new Result(copy(file, path, found), scanner.nextOffset());
+            }
+            // The writer stores the base offset last, so a batch with a valid checksum may still have offset 0.
+            final boolean isCorrupt = scanner.isOutOfOrder() && scanner.batch().baseOffset() != 0;
+            final String defect = defect(scanner.batch(), file, path, limit);
+            return new Result(new UnsafeBuffer(new byte[0]), scanner.nextOffset(), defect, isCorrupt);
+        }
+    }
+
+    /** Checks a batch after a gap against the next segment or, in the last segment, the recovery point. */
+    private final class GapCheck implements OrderedScanner.GapRule {
+        private final long base;
+        private final int limit;
+        private final long nextBase;
+        private long flushed = -1;
+
+        GapCheck(long base, int limit, long nextBase) {
+            this.base = base;
+            this.limit = limit;
+            this.nextBase = nextBase;
+        }
+
+        @Override
+        public boolean allows(BatchScanner batch, long expected) throws IOException {
+            final long end = batch.lastOffset() + 1;
+            if (!files.mayHaveGaps()) {
+                return false;
+            }
+            if (nextBase != Long.MAX_VALUE) {
+                return batch.position() + batch.sizeInBytes() < limit
+                        || end == nextBase
+                        || files.isLegalGap(base, nextBase);
+            }
+            if (flushed < 0) {
+                flushed = files.recoveryPoint();
+            }
+            return flushed <= expected || flushed >= end;
         }
     }
 
@@ -77,16 +129,12 @@ final class SegmentReader {
         }
     }
 
-    private long scan(BatchScanner scanner, long firstOffset, long nextBase, long offset, List<Seen> found)
-            throws IOException {
-        long end = firstOffset;
+    private void scan(OrderedScanner scanner, long offset, List<Seen> found) throws IOException {
         long bytes = 0;
         Seen last = null;
-        // The writer stores the base offset last, so a batch with a valid checksum may still have offset 0.
-        while (bytes < READ_BYTES && scanner.next() && scanner.baseOffset() >= end && scanner.lastOffset() < nextBase) {
-            last = Seen.of(scanner);
-            end = last.nextOffset();
-            if (end > offset) {
+        while (bytes < READ_BYTES && scanner.next()) {
+            last = Seen.of(scanner.batch());
+            if (last.nextOffset() > offset) {
                 found.add(last);
                 bytes += last.size();
             }
@@ -98,7 +146,6 @@ final class SegmentReader {
         if (last != null) {
             locator.remember(last);
         }
-        return end;
     }
 
     private static @Nullable String defect(BatchScanner scanner, FileHandle file, Path path, int limit)
@@ -113,7 +160,7 @@ final class SegmentReader {
             throw unsupported.toException();
         }
         return "file=" + path + ", position=" + scanner.position() + ", problem="
-                + (scanner.defect() == BatchDefect.NONE ? "offset out of order" : scanner.problem());
+                + (scanner.defect() == BatchDefect.NONE ? "field=baseOffset is out of order" : scanner.problem());
     }
 
     /** Allocates only for batches whose checksum matched, so a corrupt length cannot exhaust the heap. */

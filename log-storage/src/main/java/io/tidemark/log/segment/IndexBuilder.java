@@ -15,6 +15,7 @@ public final class IndexBuilder {
     private final long baseOffset;
     private final int intervalBytes;
     private long bytesSinceEntry;
+    private boolean isComplete = true;
 
     public IndexBuilder(SegmentDirectory directory, long baseOffset) {
         this(directory.newOffsetIndex(), directory.newTimeIndex(), baseOffset, directory.indexIntervalBytes(), 0);
@@ -42,6 +43,20 @@ public final class IndexBuilder {
             }
         }
         bytesSinceEntry += sizeInBytes;
+    }
+
+    /** Adds a batch that gets no entry, because readers would take the entry as proof of its offset. */
+    void addUnconfirmed(long lastOffset, long maxTimestamp) {
+        times.add(maxTimestamp, lastOffset - baseOffset);
+    }
+
+    /** Records that corrupt batches were left out. */
+    void markIncomplete() {
+        isComplete = false;
+    }
+
+    boolean isComplete() {
+        return isComplete;
     }
 
     private boolean isEntryDue() {

@@ -104,6 +104,17 @@ public final class OffsetIndex {
         return high < 0 ? NO_ENTRY : entries.get(high);
     }
 
+    /** Returns the first entry above a position, or {@link #NO_ENTRY}. Only for corrupt segments: it is slow. */
+    long higherByPosition(int position) {
+        final int n = entryCount();
+        for (int i = 0; i < n; i++) {
+            if (position(entries.get(i)) > position) {
+                return entries.get(i);
+            }
+        }
+        return NO_ENTRY;
+    }
+
     OffsetIndex copyUpTo(int sizeBytes, IndexMemory memory) {
         final OffsetIndex copy = new OffsetIndex(entriesMax * ENTRY_BYTES, memory);
         final int n = entryCount();

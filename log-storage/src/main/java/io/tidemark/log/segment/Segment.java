@@ -1,6 +1,7 @@
 package io.tidemark.log.segment;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.format.BatchDefect;
@@ -28,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Where files are not mapped, the mapping is empty and only counts leases, and each reader gets a {@link FileView}.
  */
 public final class Segment {
+    /** Ends the message for corrupt bytes. */
+    public static final String ADVICE =
+            "; repair a standalone log with Log.salvage or 'tidemark log salvage'; a broker fetches its replica again";
+
     private static final VarHandle SIZE;
 
     static {
@@ -56,6 +61,7 @@ public final class Segment {
     private volatile @Nullable MappedFile mapping;
     private volatile boolean retired;
     private volatile boolean sealed;
+    private volatile boolean areGapsLegal;
     private final AtomicInteger fsyncs = new AtomicInteger();
     private boolean pinned;
     private boolean held;
@@ -122,6 +128,15 @@ public final class Segment {
 
     public VerifiedBytes verified() {
         return verified;
+    }
+
+    /** Whether the log is known to allow offset gaps between batches. */
+    public boolean areGapsLegal() {
+        return areGapsLegal;
+    }
+
+    public void allowGaps() {
+        areGapsLegal = true;
     }
 
     MappingCache cache() {
@@ -204,8 +219,7 @@ public final class Segment {
 
     static CorruptLogException tooShort(Path file, long sizeBytes, int expectedBytes) {
         return new CorruptLogException("segment file is shorter than expected: file=" + file + ", sizeBytes="
-                + sizeBytes + ", expectedBytes=" + expectedBytes
-                + "; restore the file or fetch the log from another replica");
+                + sizeBytes + ", expectedBytes=" + expectedBytes + ADVICE);
     }
 
     /** Whether readers get copies of the file's bytes instead of its mapping. */
@@ -361,25 +375,61 @@ public final class Segment {
     }
 
     /**
-     * Returns the position of the first batch that ends at or after an offset.
+     * Returns the position of the first batch that ends at or after an offset. It takes base offsets as they are
+     * stored, so records must not be delivered by it.
      *
      * @param limit size of the segment as the caller saw it
      * @throws CorruptLogException if the batch header is invalid
      */
     public int positionOf(DirectBuffer buffer, long offset, int limit) {
-        long entry = indexForReader().floor(offset - baseOffset);
-        if (entry != OffsetIndex.NO_ENTRY && !isSound(buffer, entry, limit)) {
-            entry = indexes.rebuild().floor(offset - baseOffset);
-        }
+        final long entry = entryAtOffset(buffer, offset, limit);
         int at = entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);
+        int previous = BatchOrder.NO_POSITION;
         while (at < limit) {
-            final int bytes = batchSizeAt(buffer, at, limit);
-            if (BatchDescriptor.lastOffset(buffer, at) >= offset) {
+            final int bytes = BatchOrder.sizeAt(buffer, at, limit);
+            if (bytes < 0) {
+                final int next = resume(buffer, previous, at, limit, Long.MAX_VALUE);
+                if (next == limit || BatchDescriptor.baseOffset(buffer, next) > offset) {
+                    throw noBatchAt(buffer, at, limit);
+                }
+                previous = BatchOrder.NO_POSITION;
+                at = next;
+            } else if (BatchDescriptor.lastOffset(buffer, at) >= offset) {
                 return at;
+            } else {
+                previous = at;
+                at += bytes;
             }
-            at += bytes;
         }
         return limit;
+    }
+
+    /** Returns the last entry of the index that is not above an offset and matches its batch, if there is one. */
+    public long entryAtOffset(DirectBuffer buffer, long offset, int limit) {
+        long entry = indexForReader().floor(offset - baseOffset);
+        if (entry != OffsetIndex.NO_ENTRY && !isSound(buffer, entry, limit)) {
+            final OffsetIndex index = indexes.rebuild();
+            entry = index.floor(offset - baseOffset);
+            while (entry != OffsetIndex.NO_ENTRY && !isSound(buffer, entry, limit)) {
+                entry = index.floor(OffsetIndex.relativeOffset(entry) - 1L);
+            }
+        }
+        return entry;
+    }
+
+    /** See {@link BatchOrder#resume}. The search ends at the next batch that the index confirms. */
+    public int resume(DirectBuffer buffer, int previous, int at, int limit, long endOffset) {
+        final OffsetIndex index = indexForReader();
+        long entry = index.higherByPosition(at);
+        while (entry != OffsetIndex.NO_ENTRY && !isSound(buffer, entry, limit)) {
+            entry = index.higherByPosition(OffsetIndex.position(entry));
+        }
+        if (entry == OffsetIndex.NO_ENTRY) {
+            return BatchOrder.resume(buffer, previous, at, limit, baseOffset, endOffset);
+        }
+        final int indexed = OffsetIndex.position(entry);
+        return BatchOrder.resume(
+                buffer, previous, at, indexed, baseOffset, BatchDescriptor.baseOffset(buffer, indexed));
     }
 
     /**
@@ -431,13 +481,8 @@ public final class Segment {
     /** Whether an index entry matches the batch at its position. */
     private boolean isSound(DirectBuffer buffer, long entry, int limit) {
         final int at = OffsetIndex.position(entry);
-        if (at < 0 || limit - at < BatchDescriptor.HEADER_LENGTH) {
-            return false;
-        }
-        final long bytes = BatchDescriptor.sizeInBytes(buffer, at);
-        return bytes >= BatchDescriptor.HEADER_LENGTH
-                && bytes <= limit - at
-                && buffer.getByte(at + BatchDescriptor.MAGIC) == BatchDescriptor.MAGIC_VALUE
+        return at >= 0
+                && BatchOrder.sizeAt(buffer, at, limit) > 0
                 && BatchDescriptor.lastOffset(buffer, at) - baseOffset == OffsetIndex.relativeOffset(entry);
     }
 
@@ -447,14 +492,11 @@ public final class Segment {
      * @throws CorruptLogException if its header is invalid
      */
     public int batchSizeAt(DirectBuffer buffer, int at, int limit) {
-        final int left = limit - at;
-        final long bytes = left < BatchDescriptor.HEADER_LENGTH ? -1 : BatchDescriptor.sizeInBytes(buffer, at);
-        if (bytes < BatchDescriptor.HEADER_LENGTH
-                || bytes > left
-                || buffer.getByte(at + BatchDescriptor.MAGIC) != BatchDescriptor.MAGIC_VALUE) {
+        final int bytes = BatchOrder.sizeAt(buffer, at, limit);
+        if (bytes < 0) {
             throw noBatchAt(buffer, at, limit);
         }
-        return (int) bytes;
+        return bytes;
     }
 
     /** Returns the error for an unreadable batch that is provably not corrupt, or null for any other bytes. */
@@ -468,16 +510,28 @@ public final class Segment {
         }
     }
 
-    private StorageException noBatchAt(DirectBuffer buffer, int at, int limit) {
+    /** Returns the error for an invalid length or magic. */
+    public StorageException noBatchAt(DirectBuffer buffer, int at, int limit) {
         final StorageException unsupported = unsupportedAt(at);
         if (unsupported != null) {
             return unsupported;
         }
         final int left = limit - at;
         final BatchDefect defect = BatchValidator.checkHeader(buffer, at, left, Integer.MAX_VALUE);
-        return new CorruptLogException("invalid batch header: file=" + path() + ", position=" + at + ", "
-                + defect.textAt(buffer, at, left) + ", sizeBytes=" + limit
-                + "; the file is corrupt, fetch the log from another replica");
+        return corruptAt("invalid batch header", at, defect.textAt(buffer, at, left) + ", sizeBytes=" + limit);
+    }
+
+    public CorruptLogException checksumMismatch(int position) {
+        return corruptAt("batch checksum mismatch", position, "field=crc");
+    }
+
+    public CorruptLogException corruptAt(String what, int position, String details) {
+        return new CorruptLogException(what + ": file=" + path() + ", position=" + position + ", " + details + ADVICE);
+    }
+
+    /** Returns the error for a batch that cannot be parsed. */
+    public static CorruptLogException corrupt(String place, InvalidBatchException cause) {
+        return new CorruptLogException("log is corrupt: " + place + ", problem=" + cause.getMessage() + ADVICE, cause);
     }
 
     /**
@@ -501,6 +555,11 @@ public final class Segment {
      */
     public long maxTimestamp() {
         return indexes.maxTimestamp();
+    }
+
+    /** False if {@link #maxTimestamp()} or the time index, as last returned, leaves out corrupt batches. */
+    public boolean hasAllTimes() {
+        return indexes.hasAllTimes();
     }
 
     public long indexBytes() {

@@ -136,7 +136,7 @@ public record SegmentDirectory(
         final SegmentSummary summary = size == 0
                 ? new SegmentSummary(0, 0, 0, -1, times.maxTimestamp(), crc)
                 : summaryOf(segment, index, times.maxTimestamp(), crc, chunk);
-        if (summary != null) {
+        if (summary != null && segment.hasAllTimes()) {
             writeDerived(baseOffset, SegmentFileName.SUMMARY, summary.encode());
         }
     }
@@ -232,19 +232,35 @@ public record SegmentDirectory(
         }
     }
 
+    /** Builds the indexes from the batches that are intact and in order. */
     public IndexBuilder buildIndexes(Segment segment) {
         final IndexBuilder builder = new IndexBuilder(this, segment.baseOffset());
         try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
-            final BatchScanner scanner = new BatchScanner(file, 0, segment.size(), false);
-            while (scanner.next()) {
-                builder.add(
-                        scanner.lastOffset(), (int) scanner.position(), scanner.sizeInBytes(), scanner.maxTimestamp());
-            }
+            final int size = segment.size();
+            final OrderedScanner scanner =
+                    new OrderedScanner(file, 0, size, segment.baseOffset(), Long.MAX_VALUE, (batch, expected) -> true);
+            do {
+                addBatches(scanner, size, builder);
+                if (!scanner.isAtLimit()) {
+                    builder.markIncomplete();
+                }
+            } while (scanner.skipCorruptionBelow(Long.MAX_VALUE));
         } catch (final IOException e) {
             throw new StorageException(
                     "segment cannot be read to rebuild its indexes: file=" + segment.path() + "; check the disk", e);
         }
         builder.finish();
         return builder;
+    }
+
+    private static void addBatches(OrderedScanner scanner, int size, IndexBuilder builder) throws IOException {
+        for (long expected = scanner.nextOffset(); scanner.next(); expected = scanner.nextOffset()) {
+            final BatchScanner batch = scanner.batch();
+            if (batch.baseOffset() != expected && batch.position() + batch.sizeInBytes() == size) {
+                builder.addUnconfirmed(batch.lastOffset(), batch.maxTimestamp());
+            } else {
+                builder.add(batch.lastOffset(), (int) batch.position(), batch.sizeInBytes(), batch.maxTimestamp());
+            }
+        }
     }
 }

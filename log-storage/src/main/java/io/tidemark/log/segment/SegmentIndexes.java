@@ -17,6 +17,10 @@ final class SegmentIndexes {
     private volatile @Nullable OffsetIndex offsets;
     private volatile @Nullable TimeIndex times;
     private volatile long sealedMaxTimestamp = UNKNOWN;
+    /** Whether a scan has found corrupt batches, so that another one would not help. */
+    private boolean isCorrupt;
+
+    private volatile boolean hasAllTimes = true;
 
     /**
      * Creates an instance.
@@ -73,15 +77,25 @@ final class SegmentIndexes {
         }
     }
 
-    /** Builds the offset index from the batches, because the existing one is wrong. */
+    /**
+     * Builds the offset index from the batches, because it is missing or disagrees with one. If batches are corrupt, an
+     * existing index is kept, since it is the better evidence.
+     */
     OffsetIndex rebuild() {
         synchronized (segment) {
             if (segment.isHeld()) {
                 return directory.newOffsetIndex();
             }
-            final IndexBuilder rebuilt = directory.buildIndexes(segment);
+            final OffsetIndex existing = offsets;
+            if (existing != null && isCorrupt) {
+                return existing;
+            }
+            final IndexBuilder rebuilt = scan();
+            if (existing != null && isCorrupt) {
+                return existing;
+            }
             offsets = rebuilt.index();
-            if (times == null) {
+            if (times == null && !isCorrupt) {
                 // Keep an existing time index: it is valid, and the writer may be using it.
                 times = rebuilt.times();
             }
@@ -90,9 +104,20 @@ final class SegmentIndexes {
         }
     }
 
+    private IndexBuilder scan() {
+        final IndexBuilder rebuilt = directory.buildIndexes(segment);
+        isCorrupt = !rebuilt.isComplete();
+        return rebuilt;
+    }
+
+    /** Whether the times that were loaded so far cover every batch. */
+    boolean hasAllTimes() {
+        return hasAllTimes;
+    }
+
     /** Spares the next opening of a closed segment the scan. */
     private void writeBack(IndexBuilder rebuilt) {
-        if (segment.hasFilesOfItsOwn()) {
+        if (segment.hasFilesOfItsOwn() && rebuilt.isComplete()) {
             try {
                 directory.writeIndexes(segment, rebuilt.index(), rebuilt.times());
             } catch (final IOException e) {
@@ -115,9 +140,10 @@ final class SegmentIndexes {
             if (current == null) {
                 current = directory.readTimes(segment);
                 if (current == null) {
-                    final IndexBuilder rebuilt = directory.buildIndexes(segment);
+                    final IndexBuilder rebuilt = scan();
                     current = rebuilt.times();
-                    if (offsets == null) {
+                    hasAllTimes = !isCorrupt;
+                    if (offsets == null && !isCorrupt) {
                         offsets = rebuilt.index();
                     }
                     writeBack(rebuilt);
