@@ -49,6 +49,7 @@ class SegmentGapsTest {
         table.storeConfig.scrubInterval(Duration.ofSeconds(1));
         try (table) {
             table.open(disk, CompactedLog.DATA);
+            table.store.onCorruption((log, corruption) -> true);
             for (int i = 0; i < 100 && !table.log.isFailed(); i++) {
                 table.time.pass(Duration.ofMillis(100));
                 table.store.maintain();

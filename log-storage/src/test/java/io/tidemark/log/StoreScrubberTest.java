@@ -46,6 +46,12 @@ class StoreScrubberTest {
 
     /** Fixes the time, which determines where scrubbing starts. */
     private LogStore open(Path data, Duration interval) {
+        final LogStore store = openWithoutListener(data, interval);
+        store.onCorruption((log, corruption) -> true);
+        return store;
+    }
+
+    private LogStore openWithoutListener(Path data, Duration interval) {
         return LogStore.open(
                 data,
                 LogStoreConfig.builder().scrubInterval(interval).build(),
@@ -116,6 +122,51 @@ class StoreScrubberTest {
                 assertEquals(0, log.logStartOffset());
             }
             Directories.deleteAll(data);
+        }
+    }
+
+    @Test
+    void shouldOnlyLogAnErrorUnlessAListenerAsksForTheFailure() throws IOException {
+        try (LogStore store = openWithoutListener(directory, INTERVAL);
+                Warnings warnings = new Warnings()) {
+            final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+            fill(log, 60);
+            flip(directory.resolve(ORDERS.toString()).resolve(FIRST), 1000);
+            maintainForAnInterval(store);
+            assertTrue(warnings.count("log=orders-0", "Log.salvage", "tidemark log salvage") > 0);
+            fill(log, 1);
+            log.flush();
+        }
+    }
+
+    @Test
+    void shouldIgnoreCorruptionOnlyBelowTheLogStart() throws IOException {
+        final int size = TestBatches.batch("value-3-" + "v".repeat(300)).capacity();
+        try (LogStore store = open(directory, INTERVAL)) {
+            final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+            fill(log, 60);
+            log.deleteRecordsBefore(4);
+            final Path file = directory.resolve(ORDERS.toString()).resolve(FIRST);
+            flip(file, size + 15);
+            flip(file, 3 * size + 100);
+            maintainForAnInterval(store);
+            assertFalse(log.isFailed());
+            flip(file, 4 * size + 100);
+            maintainForAnInterval(store);
+            assertTrue(log.isFailed());
+        }
+    }
+
+    // No later batch in the segment shows that the epoch is too high.
+    @Test
+    void shouldFindAWrongEpochInTheLastBatchOfASegment() throws IOException {
+        final int size = TestBatches.batch("value-3-" + "v".repeat(300)).capacity();
+        try (LogStore store = open(directory, INTERVAL)) {
+            final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+            fill(log, 60);
+            flip(directory.resolve(ORDERS.toString()).resolve(FIRST), (4096 / size - 1) * size + 15);
+            maintainForAnInterval(store);
+            assertTrue(log.isFailed());
         }
     }
 
@@ -252,6 +303,7 @@ class StoreScrubberTest {
                 stalled.fileSystem(),
                 time.epochClock(),
                 time.nanoClock())) {
+            store.onCorruption((corrupt, cause) -> true);
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
             fill(log, 60);
             maintain(store);

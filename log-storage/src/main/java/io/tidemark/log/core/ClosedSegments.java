@@ -1,8 +1,12 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.SegmentGaps;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentScrubber;
@@ -55,7 +59,57 @@ public final class ClosedSegments {
             return null;
         }
         final long endOffset = view.segment(number + 1).baseOffset();
-        return new SegmentScrubber(state.files().fileSystem(), view.segment(number), endOffset, piece);
+        return new SegmentScrubber(state.files().fileSystem(), view.segment(number), endOffset, this::isEpochOf, piece);
+    }
+
+    /** Epochs before the log start are forgotten, and a log from Kafka may not know its earliest ones. */
+    private boolean isEpochOf(int epoch, long baseOffset, long lastOffset) {
+        final EpochEnd own = log.endOffsetForEpoch(epoch);
+        final EpochEnd before = log.endOffsetForEpoch(epoch - 1);
+        return lastOffset < log.logStartOffset()
+                || ((own.epoch() == Log.NO_EPOCH || own.endOffset() > baseOffset)
+                        && (before.epoch() == Log.NO_EPOCH || before.endOffset() <= lastOffset));
+    }
+
+    /**
+     * Moves a scrubber that has found corruption to the log start. Returns false if the corruption is not wholly in
+     * deleted records, or keeps readers from finding the log start.
+     */
+    public boolean skipDeleted(SegmentScrubber scrubber) {
+        final long start = state.view().startOffset();
+        final Segment segment = scrubber.segment();
+        if (scrubber.endOffset() <= start) {
+            return scrubber.skipTo(segment.size(), scrubber.endOffset());
+        }
+        if (scrubber.nextOffset() >= start) {
+            return false;
+        }
+        MappedFile mapping = null;
+        try {
+            mapping = segment.acquire();
+            if (mapping == null) {
+                return false;
+            }
+            final int at = segment.positionOf(mapping.buffer(), start, segment.size());
+            if (at == segment.size()) {
+                return false;
+            }
+            final long baseOffset = BatchDescriptor.baseOffset(mapping.buffer(), at);
+            // After a gap, the lookup may have passed over a batch whose base offset was lowered.
+            return (baseOffset <= start || state.config().cleanupPolicy().compacts())
+                    && scrubber.skipTo(at, baseOffset);
+        } catch (final StorageException | InternalError e) {
+            return false;
+        } finally {
+            if (mapping != null) {
+                mapping.release();
+            }
+        }
+    }
+
+    /** Whether the log can be fetched again. A replica's retention is limited by its high watermark. */
+    public boolean isReplica() {
+        return !state.isStandalone() && state.retentionLimit().getAsLong() != Long.MAX_VALUE;
     }
 
     public boolean holds(Segment segment) {
@@ -63,9 +117,8 @@ public final class ClosedSegments {
     }
 
     /**
-     * Returns the error if a file is missing between a segment's last batch and the next segment, or else null. A
-     * replica is also {@linkplain #fail failed}, so that it is fetched again; a standalone log's other records stay
-     * readable.
+     * Returns the error if a file is missing between a segment's last batch and the next segment, or else null. It
+     * is also {@linkplain #fail reported}.
      */
     public @Nullable CorruptLogException checkNoneMissing(Segment segment, long nextOffset, long nextBase)
             throws IOException {
@@ -75,9 +128,7 @@ public final class ClosedSegments {
             return null;
         }
         final CorruptLogException missing = SegmentGaps.missing(directory, nextOffset, nextBase);
-        if (!state.isStandalone()) {
-            fail(segment, missing);
-        }
+        fail(segment, missing);
         return missing;
     }
 

@@ -6,6 +6,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
+import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -28,6 +29,7 @@ public final class SegmentScrubber {
     private final FileSystem fileSystem;
     private final Segment segment;
     private final long endOffset;
+    private final Epochs epochs;
     private final int size;
     private final byte[] piece;
     private final UnsafeBuffer buffer;
@@ -45,15 +47,22 @@ public final class SegmentScrubber {
     private int epoch;
     private boolean isInDoubt;
 
+    /** Tells whether a batch's leader epoch, which its checksum does not cover, is the one of its offsets. */
+    @FunctionalInterface
+    public interface Epochs {
+        boolean allows(int epoch, long baseOffset, long lastOffset);
+    }
+
     /**
      * Creates an instance.
      *
      * @param piece {@link #PIECE_BYTES} long; belongs to the scrubber as long as it is used
      */
-    public SegmentScrubber(FileSystem fileSystem, Segment segment, long endOffset, byte[] piece) {
+    public SegmentScrubber(FileSystem fileSystem, Segment segment, long endOffset, Epochs epochs, byte[] piece) {
         this.fileSystem = fileSystem;
         this.segment = segment;
         this.endOffset = endOffset;
+        this.epochs = epochs;
         this.size = segment.size();
         this.piece = piece;
         this.buffer = new UnsafeBuffer(piece);
@@ -85,6 +94,19 @@ public final class SegmentScrubber {
 
     public boolean isInDoubt() {
         return isInDoubt;
+    }
+
+    /** Continues at a later batch, and returns false if that position is not after the corrupt one. */
+    public boolean skipTo(int batchPosition, long baseOffset) {
+        if (batchPosition <= position) {
+            return false;
+        }
+        position = batchPosition;
+        checkedTo = batchPosition;
+        nextOffset = baseOffset;
+        epoch = 0;
+        isInDoubt = false;
+        return true;
     }
 
     /** Checks the next chunk and returns confirmed corruption, or null. An IOException does not imply corruption. */
@@ -122,7 +144,7 @@ public final class SegmentScrubber {
         return new CorruptLogException(
                 "closed segment is corrupt: file=" + segment.path() + ", position=" + position + ", offset="
                         + nextOffset + ", problem=" + problem
-                        + "; nothing was truncated; fetch the log from another replica or restore the file",
+                        + "; nothing was truncated",
                 cause);
     }
 
@@ -177,6 +199,9 @@ public final class SegmentScrubber {
         }
         if (batchEpoch < epoch) {
             return "leader epoch decreases, field=partitionLeaderEpoch, stored=" + batchEpoch + ", before=" + epoch;
+        }
+        if (!epochs.allows(batchEpoch, baseOffset, batchLastOffset) && !LostBatch.is(buffer, at)) {
+            return "the log's epochs contradict the batch, field=partitionLeaderEpoch, stored=" + batchEpoch;
         }
         batchEnd = position + (int) BatchDescriptor.sizeInBytes(buffer, at);
         storedCrc = buffer.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN);

@@ -3,6 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogStartChange;
 import io.tidemark.log.core.SizeLimit;
 import io.tidemark.log.core.StoreCallbacks;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The store's implementation of {@link StoreCallbacks}. Thread-safe. */
 public final class StoreListeners implements StoreCallbacks {
@@ -22,7 +24,7 @@ public final class StoreListeners implements StoreCallbacks {
     private final Consumer<Log> compaction;
     private final Set<TopicPartition> failed = ConcurrentHashMap.newKeySet();
     private volatile Consumer<Log> ownerWorkListener = log -> {};
-    private volatile BiPredicate<Log, CorruptLogException> corruptionListener = (log, corruption) -> true;
+    private volatile @Nullable BiPredicate<Log, CorruptLogException> corruptionListener;
 
     public StoreListeners(
             OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, Consumer<Log> compaction, long bytesMax) {
@@ -44,6 +46,16 @@ public final class StoreListeners implements StoreCallbacks {
 
     public void onCorruption(BiPredicate<Log, CorruptLogException> listener) {
         corruptionListener = listener;
+    }
+
+    private static void report(Log log, CorruptLogException corruption) {
+        System.getLogger(Log.class.getName())
+                .log(
+                        System.Logger.Level.ERROR,
+                        "log is corrupt but stays in use: log=" + log.partition()
+                                + "; close it, and restore the file or keep the intact records with Log.salvage or"
+                                + " 'tidemark log salvage'",
+                        corruption);
     }
 
     @Override
@@ -84,7 +96,13 @@ public final class StoreListeners implements StoreCallbacks {
 
     @Override
     public boolean mustFail(Log log, CorruptLogException corruption) {
-        return corruptionListener.test(log, corruption);
+        final BiPredicate<Log, CorruptLogException> listener = corruptionListener;
+        final boolean isReplica = LogMaintenance.of(log).closedSegments().isReplica();
+        final boolean fails = listener == null ? isReplica : listener.test(log, corruption);
+        if (!fails && !isReplica) {
+            report(log, corruption);
+        }
+        return fails;
     }
 
     @Override

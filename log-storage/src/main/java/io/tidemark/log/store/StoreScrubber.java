@@ -61,7 +61,7 @@ public final class StoreScrubber {
         return bytes.get();
     }
 
-    /** Reads a piece, if it is time for one. A log that is corrupt is failed. */
+    /** Reads a piece, if it is time for one. Corruption is reported to the listener. */
     public int run(List<Log> logs, long nowMs) {
         if (intervalMs == 0) {
             return 0;
@@ -85,8 +85,10 @@ public final class StoreScrubber {
         try {
             final CorruptLogException corruption = scrubber.next();
             if (corruption != null) {
-                current.log.fail(scrubber.segment(), corruption);
-                reading = null;
+                if (!current.log.skipDeleted(scrubber)) {
+                    current.log.fail(scrubber.segment(), corruption);
+                    reading = null;
+                }
             } else if (scrubber.nextBytes() == 0) {
                 current.log.checkNoneMissing(scrubber.segment(), scrubber.nextOffset(), scrubber.endOffset());
             }
