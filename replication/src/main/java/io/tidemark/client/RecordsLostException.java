@@ -7,6 +7,9 @@ import io.tidemark.wire.ErrorCode;
  * {@code unclean.leader.election.enable} or requested by an operator. Their offsets may now hold other records.
  *
  * <p>To continue, seek to {@link #fromOffset} or to the end. The application must undo any effects of the lost records.
+ *
+ * <p>Also thrown when a consumer reaches corrupt records that {@code tidemark log salvage} has removed. Those offsets
+ * stay empty, and a seek to {@link #fromOffset} or {@link #toOffset} continues after them.
  */
 public final class RecordsLostException extends TidemarkException {
     private static final long serialVersionUID = 1L;
@@ -25,16 +28,42 @@ public final class RecordsLostException extends TidemarkException {
      * @param toOffset the end of the consumed range, exclusive
      */
     public RecordsLostException(String topic, int partition, long fromOffset, long toOffset) {
-        super(
-                ErrorCode.RECORDS_LOST,
+        this(
                 "consumed records were lost in an unclean leader election: topic=" + topic
                         + ", partition=" + partition + ", lostFrom=" + fromOffset + ", position=" + toOffset
                         + "; seek to " + fromOffset + " to read the records that replaced them, or to the end",
-                null);
+                topic,
+                partition,
+                fromOffset,
+                toOffset);
+    }
+
+    private RecordsLostException(String text, String topic, int partition, long fromOffset, long toOffset) {
+        super(ErrorCode.RECORDS_LOST, text, null);
         this.topic = topic;
         this.partition = partition;
         this.fromOffset = fromOffset;
         this.toOffset = toOffset;
+    }
+
+    /**
+     * Creates an exception for records that were removed by a salvage.
+     *
+     * @param topic the topic name
+     * @param partition the partition number
+     * @param fromOffset the first offset that cannot be delivered
+     * @param toOffset the end of the lost range, exclusive
+     * @return the exception
+     */
+    public static RecordsLostException salvaged(String topic, int partition, long fromOffset, long toOffset) {
+        return new RecordsLostException(
+                "corrupt records were removed when the log was salvaged: topic=" + topic + ", partition=" + partition
+                        + ", lostFrom=" + fromOffset + ", lostTo=" + toOffset + "; seek to " + toOffset
+                        + " to continue",
+                topic,
+                partition,
+                fromOffset,
+                toOffset);
     }
 
     /** Returns the topic name. */
@@ -47,12 +76,12 @@ public final class RecordsLostException extends TidemarkException {
         return partition;
     }
 
-    /** Returns the first consumed offset that was lost. */
+    /** Returns the first offset that was lost. */
     public long fromOffset() {
         return fromOffset;
     }
 
-    /** Returns the end of the consumed range, exclusive. */
+    /** Returns the end of the lost range, exclusive. */
     public long toOffset() {
         return toOffset;
     }

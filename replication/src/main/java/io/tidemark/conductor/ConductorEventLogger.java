@@ -30,6 +30,10 @@ import org.slf4j.event.Level;
  * {@link #lastFailure}, {@link #requestDropped} and {@link #conductorStalled}.
  */
 final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconciler.Events {
+    private static final String CORRUPT =
+            "the log is corrupt, and is fetched again once another replica leads; if there"
+                    + " is none, stop the broker and restore the log or run 'tidemark log salvage' on its directory";
+
     private static final Logger LOG = LoggerFactory.getLogger(ConductorAgent.class);
 
     private final int brokerId;
@@ -196,6 +200,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
                     cause.getMessage());
             return;
         }
+        if (RoleDriver.isCorruption(cause)) {
+            LOG.error("Broker {} took its replica of {} offline: {}", brokerId, partition, CORRUPT, cause);
+            return;
+        }
         LOG.error(
                 "Broker {} took its replica of {} offline: the log failed and will be reopened; check the" + " disk",
                 brokerId,
@@ -205,6 +213,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     @Override
     public void openFailed(TopicPartition topicPartition, Throwable cause) {
+        if (RoleDriver.isCorruption(cause)) {
+            LOG.error("Broker {} cannot open the log of {}: {}", brokerId, topicPartition, CORRUPT, cause);
+            return;
+        }
         LOG.error(
                 "Broker {} cannot open the log of {}: the replica is offline until a retry succeeds; "
                         + "check the disk",

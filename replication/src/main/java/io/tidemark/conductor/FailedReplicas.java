@@ -26,7 +26,8 @@ import java.util.stream.Stream;
  * <ul>
  * <li>A leader persists the loss and registers under a new incarnation, which triggers a failover and makes its old ISR
  * and ELR entries ineligible.
- * <li>A member of the ISR or ELR waits for the leader to remove it, and registers again if that takes too long.
+ * <li>A member of the ISR or ELR waits for the leader to remove it, and registers again if that takes too long
+ * or cannot happen.
  * <li>An out-of-sync follower only waits for the backoff.
  * </ul>
  *
@@ -176,13 +177,22 @@ final class FailedReplicas {
         PartitionId id = partition.id();
         if (roles.failedIn(id) >= 0) {
             return isElectable(state, id, self)
-                    && (state.leader().equals(self) || nowNs - recovery.sinceNs > DROP_MAX_NS);
+                    && (state.leader().equals(self)
+                            || staysEligible(state, self)
+                            || nowNs - recovery.sinceNs > DROP_MAX_NS);
         }
         // The log was never opened. A failover helps only if another complete replica is registered.
         return (state.leader().equals(self) || isElectable(state, id, self))
                 && Stream.concat(state.isr().stream(), state.elr().stream())
                         .anyMatch(member -> member.broker() != self.broker()
                                 && view.registrations().containsKey(member.broker()));
+    }
+
+    /** A member leaves the ELR only when the ISR meets min ISR, which the other replicas may be too few for. */
+    private static boolean staysEligible(PartitionState state, Replica self) {
+        return state.elrIncarnation(self.broker()) == self.incarnation()
+                && state.adding().isEmpty()
+                && state.assignment().size() == state.effectiveMinIsr();
     }
 
     /**

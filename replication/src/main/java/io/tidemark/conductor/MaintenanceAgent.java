@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
@@ -58,6 +59,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private final ReplicaMetadataWriter replicaMetadata;
     /** Only this agent's thread. */
     private final Map<TopicPartition, PartitionGauge> gauges = new HashMap<>();
+
+    private final AtomicLong corruptOpens = new AtomicLong();
 
     private LongConsumer eachCycle = nowNs -> {};
     private long nextCheckpointNs;
@@ -178,20 +181,34 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public CompletionStage<LogHandle> open(TopicPartition topicPartition, UUID topicId) {
         return run(() -> {
-            PartitionGauge gauge = new PartitionGauge();
-            // Nothing at or above the high watermark is deleted, and nothing at all before there is one.
-            Log log = store.openReplica(topicPartition, topicId, logConfig, gauge::highWatermark);
-            ProducerTable producers = new ProducerTable(producerMemory);
             try {
-                log.producers().replay(producers::onBatch);
-            } catch (StorageException corrupt) {
-                // An open log can be neither reopened nor quarantined.
-                store.closeLog(topicPartition);
+                return openReplica(topicPartition, topicId);
+            } catch (CorruptLogException corrupt) {
+                corruptOpens.incrementAndGet();
                 throw corrupt;
             }
-            gauges.put(topicPartition, gauge);
-            return new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);
         });
+    }
+
+    /** Returns how often a log could not be opened because it is corrupt. */
+    public long corruptOpens() {
+        return corruptOpens.get();
+    }
+
+    private LogHandle openReplica(TopicPartition topicPartition, UUID topicId) {
+        PartitionGauge gauge = new PartitionGauge();
+        // Nothing at or above the high watermark is deleted, and nothing at all before there is one.
+        Log log = store.openReplica(topicPartition, topicId, logConfig, gauge::highWatermark);
+        ProducerTable producers = new ProducerTable(producerMemory);
+        try {
+            log.producers().replay(producers::onBatch);
+        } catch (StorageException corrupt) {
+            // An open log can be neither reopened nor quarantined.
+            store.closeLog(topicPartition);
+            throw corrupt;
+        }
+        gauges.put(topicPartition, gauge);
+        return new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);
     }
 
     @Override

@@ -254,7 +254,7 @@ final class RoleDriver {
     }
 
     /** An outdated compacted log is replaced like a corrupt one. */
-    private static boolean isCorruption(@Nullable Throwable cause) {
+    static boolean isCorruption(@Nullable Throwable cause) {
         Throwable each = cause;
         while (each != null && !(each instanceof CorruptLogException || each instanceof OutdatedReplicaException)) {
             each = each.getCause();

@@ -1,5 +1,6 @@
 package io.tidemark.fetch;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.EpochEnd;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
@@ -10,6 +11,7 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.PartitionLeader;
+import io.tidemark.transport.ReceivedBatches;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Schema;
@@ -88,6 +90,7 @@ public final class ConsumeService {
         consume.omitsRecords = isInProcess && request.maxBytes() == Schema.NO_RECORDS;
         consume.skipsIfCold = isInProcess && request.maxWaitMs() == Schema.SKIP_IF_COLD;
         consume.onlyLoads = isInProcess && request.maxWaitMs() == Schema.LOAD_ONLY;
+        consume.skipsLost = isInProcess && request.maxWaitMs() < 0;
         consume.allowsFollower = request.allowFollower() == 1;
         consume.awaitsConfirmation = false;
         ServedPartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
@@ -334,8 +337,7 @@ public final class ConsumeService {
             replyEmpty(consume, requester, partition, ErrorCode.RECORDS_LOST);
             return true;
         }
-        long highWatermark = leader.highWatermark();
-        return tryReplyBelow(highWatermark, consume, requester, partition, expired);
+        return tryReplyBelow(leader.highWatermark(), consume, requester, partition, expired);
     }
 
     private boolean tryReplyAsFollower(
@@ -466,19 +468,9 @@ public final class ConsumeService {
             slice.close();
             replyOutOfRange(consume, requester, partition);
             return true;
-        } catch (MissingSegmentException e) {
-            slice.close();
-            // Without a replica to take over, a retry cannot succeed, and the rest of the log stays in use.
-            ErrorCode code = faults.onCorruption(partition, e) ? ErrorCode.STORAGE_ERROR : ErrorCode.CORRUPT_BATCH;
-            encode(consume, partition, code, "a segment is missing on the leader; its log names the offsets");
-            send(requester);
-            return true;
         } catch (StorageException e) {
             slice.close();
-            if (!NoDescriptorException.explains(e)) {
-                faults.onFault(partition, e);
-            }
-            replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
+            replyUnreadable(consume, requester, partition, e);
             return true;
         }
         if (consume.onlyLoads) {
@@ -499,9 +491,27 @@ public final class ConsumeService {
         return true;
     }
 
+    private void replyUnreadable(
+            ParkedConsume consume, Requester requester, ServedPartition partition, StorageException cause) {
+        if (cause instanceof CorruptLogException corrupt && !partition.log.isFailed()) {
+            // Without a replica to take over, a retry cannot succeed, and the rest of the log stays in use.
+            ErrorCode code =
+                    faults.onCorruption(partition, corrupt) ? ErrorCode.STORAGE_ERROR : ErrorCode.CORRUPT_BATCH;
+            String problem = cause instanceof MissingSegmentException ? "a segment is missing" : "a segment is corrupt";
+            encode(consume, partition, code, problem + " on the leader; its log names the offsets");
+            send(requester);
+            return;
+        }
+        if (!NoDescriptorException.explains(cause)) {
+            faults.onFault(partition, cause);
+        }
+        replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
+    }
+
     /**
      * Reads into the slice, which stays closed if there is no batch. Skips the empty batches that compaction leaves,
-     * because some Kafka clients stall on a reply that has nothing else.
+     * because some Kafka clients stall on a reply that has nothing else. A native consumer must see a batch for lost
+     * records.
      *
      * @return the offset that must be loaded first, or {@link Log#NO_OFFSET}
      */
@@ -520,8 +530,9 @@ public final class ConsumeService {
             } else {
                 break;
             }
+            corruption.requireOffsets(partition, offset, slice);
             offset = slice.nextOffset();
-        } while (slice.isOpen() && offset < highWatermark && hasNoRecords(slice));
+        } while (slice.isOpen() && offset < highWatermark && canSkip(slice, consume.skipsLost));
         return Log.NO_OFFSET;
     }
 
@@ -556,12 +567,12 @@ public final class ConsumeService {
         return records;
     }
 
-    private boolean hasNoRecords(LogSlice slice) {
+    private boolean canSkip(LogSlice slice, boolean skipsLost) {
         int end = slice.index() + slice.length();
         try {
             for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
                 batch.wrap(slice.buffer(), at, end - at);
-                if (batch.recordCount() != 0) {
+                if (batch.recordCount() != 0 || (!skipsLost && ReceivedBatches.isLost(batch))) {
                     return false;
                 }
                 batch.ensureValid();

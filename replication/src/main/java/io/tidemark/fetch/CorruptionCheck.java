@@ -1,20 +1,49 @@
 package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.EpochEnd;
 import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.partition.PartitionLeader;
+import io.tidemark.transport.ReceivedBatches;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the checksum of the first batch of a slice before it is sent. A receiver that finds a later batch corrupt
- * fetches again from its offset, which makes it the first. Owned by the progress stage.
+ * Verifies the start of a slice before it is sent. A receiver that finds a later batch corrupt fetches again from its
+ * offset, which makes it the first. Owned by the progress stage.
  */
 final class CorruptionCheck {
     private final PartitionFaults faults;
     private final RecordBatch batch = new RecordBatch();
+    private final StoredOffsets offsets = new StoredOffsets();
 
     CorruptionCheck(PartitionFaults faults) {
         this.faults = faults;
+    }
+
+    /**
+     * Checks a read below the log end that did not start at the requested offset.
+     *
+     * @param slice the result of the read, closed if it found nothing
+     * @throws CorruptLogException if a wrong base offset is the reason
+     */
+    void requireOffsets(ServedPartition partition, long offset, LogSlice slice) {
+        if (slice.isOpen() && slice.baseOffset() == offset) {
+            return;
+        }
+        try {
+            String problem = offsets.problemAt(partition, offset);
+            if (problem != null) {
+                throw corrupt(partition, offset, problem + ", field=baseOffset", null);
+            }
+        } catch (InvalidBatchException e) {
+            throw corrupt(partition, offset, e.getMessage(), e);
+        } catch (OffsetOutOfRangeException e) {
+            // Retention has deleted a neighbour meanwhile.
+        }
     }
 
     /**
@@ -25,14 +54,58 @@ final class CorruptionCheck {
         try {
             batch.wrap(slice.buffer(), slice.index(), slice.length());
             batch.ensureValid();
+        } catch (InvalidBatchException e) {
+            return faults.onCorruption(partition, corrupt(partition, slice.baseOffset(), e.getMessage(), e));
+        }
+        return fenceIfWrongEpoch(partition, slice);
+    }
+
+    /** Like {@link #fenceIfCorrupt}, for the leader epochs of two batches: a follower rejects both if they decrease. */
+    boolean fenceIfWrongEpoch(ServedPartition partition, LogSlice slice) {
+        try {
+            batch.wrap(slice.buffer(), slice.index(), slice.length());
+            int size = batch.sizeInBytes();
+            boolean isRight = hasItsEpoch(partition);
+            if (isRight && size < slice.length()) {
+                batch.wrap(slice.buffer(), slice.index() + size, slice.length() - size);
+                isRight = hasItsEpoch(partition);
+            }
+            if (!isRight) {
+                throw new InvalidBatchException("the log's epochs contradict the batch: baseOffset="
+                        + batch.baseOffset() + ", field=partitionLeaderEpoch, stored=" + batch.leaderEpoch());
+            }
             return false;
         } catch (InvalidBatchException e) {
-            return faults.onCorruption(
-                    partition,
-                    new CorruptLogException(
-                            "stored batch is corrupt: partition=" + partition.id + ", offset=" + slice.baseOffset()
-                                    + ", cause=" + e.getMessage(),
-                            e));
+            return faults.onCorruption(partition, corrupt(partition, slice.baseOffset(), e.getMessage(), e));
         }
+    }
+
+    private boolean hasItsEpoch(ServedPartition partition) {
+        Log log = partition.log;
+        int epoch = batch.leaderEpoch();
+        PartitionLeader leader = partition.leader();
+        if (leader != null && epoch == partition.leaderEpoch() && batch.baseOffset() >= leader.epochStartOffset()) {
+            return true;
+        }
+        if (epoch < 0 || epoch > log.latestEpoch()) {
+            return false;
+        }
+        if (ReceivedBatches.isLost(batch)) {
+            // Its range may span epochs.
+            return true;
+        }
+        // A log from Kafka may not know its earliest epochs.
+        EpochEnd own = log.endOffsetForEpoch(epoch);
+        EpochEnd before = log.endOffsetForEpoch(epoch - 1);
+        return (own.epoch() == Log.NO_EPOCH || own.endOffset() > batch.baseOffset())
+                && (before.epoch() == Log.NO_EPOCH || before.endOffset() < batch.nextOffset());
+    }
+
+    private static CorruptLogException corrupt(
+            ServedPartition partition, long offset, @Nullable String problem, @Nullable Throwable cause) {
+        return new CorruptLogException(
+                "stored batch is corrupt: log=" + partition.log.partition() + ", offset=" + offset + ", cause="
+                        + problem,
+                cause);
     }
 }

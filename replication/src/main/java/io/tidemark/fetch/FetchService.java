@@ -1,9 +1,9 @@
 package io.tidemark.fetch;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
-import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
@@ -465,25 +465,28 @@ public final class FetchService {
                 load(entry, partition, replyBytesMax);
                 return false;
             }
-            if (!partition.log.read(entry.fetchOffset, maxBytes, end, slice)) {
+            partition.log.read(entry.fetchOffset, maxBytes, end, slice);
+            corruption.requireOffsets(partition, entry.fetchOffset, slice);
+            if (!slice.isOpen()) {
                 return false;
             }
         } catch (OffsetOutOfRangeException e) {
             // The log start advanced after the fetch was validated.
             entry.setResult(ErrorCode.OFFSET_OUT_OF_RANGE);
             return true;
-        } catch (MissingSegmentException e) {
-            faults.onCorruption(partition, e);
-            entry.setResult(ErrorCode.STORAGE_ERROR);
-            return true;
         } catch (StorageException e) {
-            if (!NoDescriptorException.explains(e)) {
+            slice.close();
+            if (e instanceof CorruptLogException corrupt && !partition.log.isFailed()) {
+                faults.onCorruption(partition, corrupt);
+            } else if (!NoDescriptorException.explains(e)) {
                 faults.onFault(partition, e);
             }
             entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;
         }
-        if (entry.fetchOffset == entry.sentDataAt && corruption.fenceIfCorrupt(partition, slice)) {
+        if (entry.fetchOffset == entry.sentDataAt
+                ? corruption.fenceIfCorrupt(partition, slice)
+                : corruption.fenceIfWrongEpoch(partition, slice)) {
             slice.close();
             entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;

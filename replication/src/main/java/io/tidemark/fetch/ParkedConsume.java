@@ -26,6 +26,8 @@ final class ParkedConsume {
     boolean skipsIfCold;
     /** Whether the reply omits the records once they are in memory. */
     boolean onlyLoads;
+    /** Whether the read is for a Kafka client, which cannot be told of lost records. */
+    boolean skipsLost;
 
     boolean allowsFollower;
 

@@ -21,6 +21,7 @@ public final class ServedPartition {
     final Log log;
 
     private final Object owner;
+    private final long openedEndOffset;
     private final ReplicaCompaction compaction = new ReplicaCompaction();
     final ArrayList<FetchEntry> entries = new ArrayList<>(2);
     final ArrayList<ParkedConsume> parked = new ArrayList<>(0);
@@ -44,6 +45,7 @@ public final class ServedPartition {
         this.id = id;
         this.log = log;
         this.owner = owner;
+        this.openedEndOffset = log.logEndOffset();
         compaction.onCleanedEverywhere(log.appliedTombstoneLimit());
     }
 
@@ -77,6 +79,11 @@ public final class ServedPartition {
     @Nullable
     FollowedPartition followed() {
         return followed;
+    }
+
+    /** Returns whether the log is known to end where its last batch does. One that Kafka compacted need not. */
+    boolean endsWithBatch() {
+        return log.logEndOffset() != openedEndOffset;
     }
 
     /** A follower hides what its leader has deleted. */

@@ -18,6 +18,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.StoreRollback;
+import io.tidemark.transport.ReceivedBatches;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
 import io.tidemark.wire.KafkaAppend;
@@ -338,11 +339,16 @@ final class AppendStage {
         long before = partition.log.logEndOffset();
         faults.touch(partition);
         try {
+            int length = partition.received.usableBytes(
+                    batch, buffer, event.index, event.length, before, ReceivedBatches.UNBOUNDED);
+            if (length == 0) {
+                return;
+            }
             restartAtBatchBoundary(partition, buffer, event);
-            partition.log.appendReplicated(buffer, event.index, event.length, leaderEpoch(partition));
+            partition.log.appendReplicated(buffer, event.index, length, leaderEpoch(partition));
             event.appended = true;
-            trackProducers(partition, buffer, event.index, event.length);
-            partition.served.traffic().onFetchedFromLeader(event.length);
+            trackProducers(partition, buffer, event.index, length);
+            partition.served.traffic().onFetchedFromLeader(length);
         } catch (InvalidBatchException e) {
             event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
             compaction.onRejectedBatch(event, partition, buffer);

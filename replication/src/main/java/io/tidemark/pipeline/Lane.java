@@ -94,7 +94,7 @@ final class Lane {
     private long nextHourNs;
 
     Lane(LaneContext context, LaneRing ring, Transport transport, SyncAgent sync, Executor loaders) {
-        faults = new LaneFaults(context.conductor());
+        faults = new LaneFaults(context.conductor(), context.counters());
         fullLogs = new FullLogs(faults);
         this.context = context;
         this.ring = ring;
@@ -401,6 +401,7 @@ final class Lane {
             dispatcher.onFence();
         }
         progress.onEvent(event, nowNs());
+        faults.afterProgress(event);
         LanePartition partition = event.partition;
         if (event.roleChanged && partition != null && partition.leader != null) {
             service.onLeading(new LaneLedReplica(this, partition, partition.leader, context.lease(), faults));

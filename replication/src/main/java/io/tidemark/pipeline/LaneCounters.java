@@ -10,6 +10,7 @@ public final class LaneCounters {
     private final AtomicLong isrShrinks = new AtomicLong();
     private final AtomicLong isrGrows = new AtomicLong();
     private final AtomicLong logTruncations = new AtomicLong();
+    private final AtomicLong logCorruptions = new AtomicLong();
     private final AtomicLong leaderEpochs = new AtomicLong();
     private final AtomicLong recordsAppended = new AtomicLong();
     private final AtomicLong recordsAppendedLocal = new AtomicLong();
@@ -26,6 +27,7 @@ public final class LaneCounters {
         values.put("isr.shrinks", isrShrinks.get());
         values.put("isr.grows", isrGrows.get());
         values.put("log.truncations", logTruncations.get());
+        values.put("log.corruptions", logCorruptions.get());
         values.put("leader.epochs", leaderEpochs.get());
         values.put("records.appended", recordsAppended.get());
         values.put("records.appended.local", recordsAppendedLocal.get());
@@ -58,6 +60,11 @@ public final class LaneCounters {
 
     AtomicLong logTruncations() {
         return logTruncations;
+    }
+
+    /** Open logs that were found corrupt. */
+    AtomicLong logCorruptions() {
+        return logCorruptions;
     }
 
     /** Epochs begun as leader. */

@@ -20,8 +20,11 @@ final class LaneFaults implements PartitionFaults {
 
     private final ConductorProxy conductor;
 
-    LaneFaults(ConductorProxy conductor) {
+    private final LaneCounters counters;
+
+    LaneFaults(ConductorProxy conductor, LaneCounters counters) {
         this.conductor = conductor;
+        this.counters = counters;
     }
 
     @Override
@@ -37,22 +40,45 @@ final class LaneFaults implements PartitionFaults {
     @Override
     public boolean onCorruption(ServedPartition served, CorruptLogException cause) {
         LanePartition partition = (LanePartition) served.owner();
-        PartitionState state = partition.state;
-        if (partition.role != PartitionRole.LEADER
-                || (state != null && state.isr().size() > 1)) {
-            fail(partition, cause);
+        if (partition.corruption == null) {
+            partition.corruption = cause;
+            LaneCounters.add(counters.logCorruptions(), 1);
+        }
+        if (failIfReplaceable(partition)) {
             return true;
         }
         // Log only when the count doubles, because readers may retry rapidly.
         if (Integer.bitCount(++partition.corruptReads) == 1) {
             LOG.error(
                     "The log of {} is corrupt but stays online as the only in-sync replica: times={}; "
-                            + "bring another replica back, or restore the log",
+                            + "bring another replica back, or stop the broker and restore the log or run "
+                            + "'tidemark log salvage' on its directory",
                     partition.log.partition(),
                     partition.corruptReads,
                     cause);
         }
         return false;
+    }
+
+    /** Corruption that was found in the only in-sync replica may be repairable in a new partition state. */
+    void afterProgress(ReplicationEvent event) {
+        LanePartition partition = event.partition;
+        if (event.stateChanged && partition != null && partition.role != PartitionRole.NONE) {
+            failIfReplaceable(partition);
+        }
+    }
+
+    /** Fails a log that is known to be corrupt, unless it is the only in-sync replica, and returns whether it did. */
+    private boolean failIfReplaceable(LanePartition partition) {
+        CorruptLogException cause = partition.corruption;
+        PartitionState state = partition.state;
+        if (cause == null
+                || (partition.role == PartitionRole.LEADER
+                        && (state == null || state.isr().size() <= 1))) {
+            return false;
+        }
+        fail(partition, cause);
+        return true;
     }
 
     @Override

@@ -2,12 +2,14 @@ package io.tidemark.pipeline;
 
 import io.tidemark.fetch.FollowedPartition;
 import io.tidemark.fetch.ServedPartition;
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionFollower;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.transport.ReceivedBatches;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,8 @@ final class LanePartition {
     PartitionRole appendRole = PartitionRole.NONE;
     /** This broker's incarnation when the last state arrived. */
     Replica self = Replica.NONE;
+
+    final ReceivedBatches received = new ReceivedBatches(true);
 
     boolean failed;
     /** Whether the log is intact, but was failed by {@link CompactionGuard}. */
@@ -68,6 +72,10 @@ final class LanePartition {
 
     /** The number of corrupt reads while this was the only in-sync replica. */
     int corruptReads;
+
+    /** The first corruption that was found in the log. */
+    @Nullable
+    CorruptLogException corruption;
 
     /** The last leader epoch for which a rejected truncation was logged. */
     int truncationRejectedIn = -1;

@@ -25,6 +25,9 @@ public final class Schema {
     /** As an in-process consume request's {@code maxWaitMs}, waits until the batches are in memory, and omits them. */
     public static final int LOAD_ONLY = -2;
 
+    /** As an in-process consume request's {@code maxWaitMs}, waits only for the disk. Used for Kafka clients. */
+    public static final int LOAD_IF_COLD = -3;
+
     private static final List<Schema> VERSIONS =
             IntStream.rangeClosed(0, VERSION).mapToObj(Schema::new).toList();
 

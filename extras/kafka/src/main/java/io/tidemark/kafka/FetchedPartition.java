@@ -102,7 +102,8 @@ final class FetchedPartition {
         int limit = preferredReplica == ReadReplicas.NONE ? room : Schema.NO_RECORDS;
         isReading = true;
         skipsIfCold = limit != Schema.NO_RECORDS && !state.takeLoaded(id);
-        state.requests().consume(id, position, limit, skipsIfCold ? Schema.SKIP_IF_COLD : 0, (reply, frame) -> {
+        int wait = skipsIfCold ? Schema.SKIP_IF_COLD : Schema.LOAD_IF_COLD;
+        state.requests().consume(id, position, limit, wait, (reply, frame) -> {
             isReading = false;
             onReply(reply, frame.lease());
             onRead.run();

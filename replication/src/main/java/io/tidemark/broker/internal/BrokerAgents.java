@@ -321,6 +321,7 @@ public final class BrokerAgents {
         coordination.addTo(counters);
         counters.put("requests.denied", access.denials());
         counters.put("log.bytes.scrubbed", store.scrubbedBytes());
+        counters.merge("log.corruptions", maintenance.corruptOpens(), Long::sum);
         return counters;
     }
 

@@ -10,6 +10,29 @@ import java.util.Objects;
 
 /** Silent disk corruption: corrupt data is never served, and the replica is repaired (D-04, L-15). */
 final class CorruptionScenarios {
+    /** The position in a batch of a byte of its base offset, whose lowest bit is worth 256. */
+    private static final int OFFSET_BYTE = 6;
+
+    // D-03: the checksum does not cover the base offset, which changes on the way to a follower.
+    void shouldNotStoreABatchWhoseBaseOffsetChangedInTransit(Scenario scenario) {
+        SimBroker leader = scenario.leader();
+        SimBroker follower = scenario.replica(0, leader);
+        scenario.commit(2);
+        scenario.cluster.network().changeBit(leader.machine.host, follower.machine.host, OFFSET_BYTE);
+        scenario.commit(2);
+        scenario.awaitInSync(follower, true);
+        assertEquals(4, scenario.log(follower).end());
+    }
+
+    // D-03: the same on the way to a consumer.
+    void shouldNotDeliverABatchWhoseBaseOffsetChangedInTransit(Scenario scenario) {
+        scenario.commit(30);
+        scenario.await("all is read", () -> scenario.client.positionOf(0) == 30);
+        scenario.cluster.network().changeBit(scenario.leader().machine.host, scenario.client.machine.host, OFFSET_BYTE);
+        assertTrue(scenario.client.seekBack(0, 10));
+        scenario.await("all is read again", () -> scenario.client.positionOf(0) == 30);
+    }
+
     // ST-34: a consumer fetches a corrupt batch from the leader.
     void shouldFailOverWhenAConsumerFetchesACorruptBatch(Scenario scenario) {
         SimBroker leader = scenario.leader();

@@ -6,6 +6,7 @@ import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.FollowerRoute;
 import io.tidemark.client.internal.agent.LeaderRoute;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.transport.ReceivedBatches;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,6 +48,7 @@ final class AssignedPartition {
     private final AtomicInteger chunks = new AtomicInteger();
     private volatile @Nullable Resolved resolved;
     private volatile boolean paused;
+    private volatile long reportedLossEnd = -1;
     private final AtomicLong publishedPosition = new AtomicLong(NO_POSITION);
     private final AtomicLong highWatermark = new AtomicLong(-1);
 
@@ -79,6 +81,7 @@ final class AssignedPartition {
     private long fetchAtNs;
     private @Nullable UUID fetchTopicId;
     private final FetchedEpochs fetchedEpochs = new FetchedEpochs();
+    private final ReceivedBatches fetchedBatches = new ReceivedBatches(false);
 
     AssignedPartition(String topic, int partition) {
         this(topic, partition, BEGINNING, false, new SeenEpochs());
@@ -390,6 +393,19 @@ final class AssignedPartition {
     /** Returns the leader epochs fetched since the last seek. */
     FetchedEpochs fetchedEpochs() {
         return fetchedEpochs;
+    }
+
+    ReceivedBatches fetchedBatches() {
+        return fetchedBatches;
+    }
+
+    /** Returns the end of the lost range that was reported just before the last seek, or -1. Thread-safe. */
+    long reportedLossEnd() {
+        return reportedLossEnd;
+    }
+
+    void reportedLossEnd(long offset) {
+        reportedLossEnd = offset;
     }
 
     /** Publishes a resolved start offset to the consumer thread. */

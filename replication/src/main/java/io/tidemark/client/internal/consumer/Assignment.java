@@ -185,6 +185,9 @@ final class Assignment {
     private static boolean forgetReportedChange(AssignedPartition partition) {
         if (partition.failure() instanceof RecordsLostException lost) {
             partition.seen().truncate(lost.fromOffset());
+            partition.reportedLossEnd(lost.toOffset());
+        } else {
+            partition.reportedLossEnd(-1);
         }
         final boolean recreated = Fetcher.isOtherTopic(partition.failure());
         if (recreated) {

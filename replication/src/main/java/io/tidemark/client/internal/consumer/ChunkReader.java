@@ -181,11 +181,11 @@ final class ChunkReader {
             return false;
         }
         try {
-            while (chunk.readIndex() < chunk.length()) {
+            while (chunk.hasNextBatch()) {
                 if (mustStop(chunk) || !deliverBatch(chunk, decoder, inPlace, handler)) {
                     return false;
                 }
-                chunk.skip(decoder.batch().sizeInBytes());
+                chunk.skip(decoder.batch());
             }
             return true;
         } catch (InvalidBatchException | InternalError e) {
@@ -230,6 +230,7 @@ final class ChunkReader {
             } else if (!decoder.copy(chunk)) {
                 return false;
             }
+            chunk.requireUnmoved(batch);
             if (batch.nextOffset() <= source.position()) {
                 return true;
             }

@@ -1,9 +1,14 @@
 package io.tidemark.client.internal.consumer;
 
+import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.RecordBatch;
 import io.tidemark.transport.Frame;
+import io.tidemark.transport.ReceivedBatches;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +32,12 @@ final class FetchedChunk {
     private final PrefetchShare share;
     private long fetchedAtNs;
     private int readIndex;
+    private int usableBytes;
+    private long readOffset;
+    private long endOffset;
+    /** The offsets between the unread batches that are in none of them. */
+    private long skippedOffsets;
+
     private int pins;
     private boolean counted;
     private boolean inUse;
@@ -106,8 +117,57 @@ final class FetchedChunk {
         return readIndex;
     }
 
-    void skip(int batchBytes) {
-        readIndex += batchBytes;
+    /**
+     * Marks the batches that can be delivered, and returns the offset after them. They end before a range of lost
+     * records, which is reported when it is next. Client thread only, before the chunk is queued.
+     *
+     * @throws InvalidBatchException if the reply is invalid and nothing of it can be delivered
+     */
+    long select(RecordBatch batch, long highWatermark, Consumer<RecordsLostException> onLost) {
+        final long from = source.fetchOffset();
+        final long end = highWatermark < 0 ? ReceivedBatches.UNBOUNDED : highWatermark;
+        final int limit = source.fetchedBatches().usableBytes(batch, buffer, 0, length, from, end);
+        endOffset = from;
+        while (usableBytes < limit) {
+            batch.wrap(buffer, usableBytes, limit - usableBytes);
+            final long first = Math.max(from, batch.baseOffset());
+            if (ReceivedBatches.isLost(batch) && batch.nextOffset() != source.reportedLossEnd()) {
+                if (usableBytes == 0) {
+                    batch.ensureValid();
+                    onLost.accept(RecordsLostException.salvaged(
+                            source.topic(), source.partition(), first, batch.nextOffset()));
+                }
+                break;
+            }
+            if (usableBytes == 0) {
+                readOffset = batch.baseOffset();
+            } else {
+                skippedOffsets += batch.baseOffset() - endOffset;
+            }
+            endOffset = batch.nextOffset();
+            source.fetchedEpochs().add(batch.leaderEpoch(), first);
+            usableBytes += batch.sizeInBytes();
+        }
+        return endOffset;
+    }
+
+    boolean hasNextBatch() {
+        return readIndex < usableBytes;
+    }
+
+    /** Rejects the next batch if its base offset has changed since the fetch, as it can in a leased segment. */
+    void requireUnmoved(RecordBatch batch) {
+        final long gap = batch.baseOffset() - readOffset;
+        if (gap < 0 || gap > skippedOffsets || batch.nextOffset() > endOffset) {
+            throw new InvalidBatchException("batch has a wrong base offset: baseOffset=" + batch.baseOffset()
+                    + ", expectedOffset=" + readOffset);
+        }
+    }
+
+    void skip(RecordBatch batch) {
+        readIndex += batch.sizeInBytes();
+        skippedOffsets -= batch.baseOffset() - readOffset;
+        readOffset = batch.nextOffset();
     }
 
     UnsafeBuffer buffer() {

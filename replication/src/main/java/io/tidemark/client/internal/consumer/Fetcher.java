@@ -32,7 +32,6 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -435,17 +434,16 @@ final class Fetcher {
         final FetchedChunk chunk = FetchedChunk.of(partition, share, frame, arrivedNs);
         final long next;
         try {
-            next = nextOffset(partition, chunk.buffer(), bytes);
+            next = chunk.select(batch, highWatermark, lost -> stop(partition, lost));
         } catch (InvalidBatchException | InternalError e) {
             // An InternalError is how the JVM reports an I/O error on a mapped segment.
             chunk.release();
             request.onCorrupt(String.valueOf(e.getMessage()));
             return;
         }
-        if (next <= partition.fetchOffset()) {
-            // A valid reply must extend past the fetch offset.
+        if (!chunk.hasNextBatch()) {
             chunk.release();
-            request.onCorrupt("batches end at offset " + next);
+            partition.fetchedTo(next);
             return;
         }
         share.onChunkAdded();
@@ -454,22 +452,6 @@ final class Fetcher {
         partition.fetchedTo(next);
         partition.fetchHasBacklog(next < highWatermark);
         chunks.signal();
-    }
-
-    private long nextOffset(AssignedPartition partition, DirectBuffer batches, int limit) {
-        int at = 0;
-        long next = -1;
-        while (at < limit) {
-            batch.wrap(batches, at, limit - at);
-            next = batch.nextOffset();
-            if (next > partition.fetchOffset()) {
-                partition
-                        .fetchedEpochs()
-                        .add(batch.leaderEpoch(), Math.max(batch.baseOffset(), partition.fetchOffset()));
-            }
-            at += batch.sizeInBytes();
-        }
-        return next;
     }
 
     private static OffsetOutOfRangeException outOfRange(
