@@ -14,6 +14,7 @@ import io.tidemark.log.core.WriterGuard;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.store.StandaloneLogRunner;
+import io.tidemark.log.store.StoreSalvage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -143,6 +144,44 @@ public final class Log implements AutoCloseable {
     public static ReadOnlyLog openReadOnly(Path dir) {
         JvmFlags.require();
         return new ReadOnlyLog(new SystemFileSystem(), dir, SystemNanoClock.INSTANCE);
+    }
+
+    /**
+     * Reads every batch of a log that is not open, and reports what {@link #salvage} would do. Changes nothing.
+     *
+     * @param dir the directory of a standalone log or a {@link LogStore}, or of one log in it
+     * @throws StorageException if the directory is in use, is missing or cannot be read
+     */
+    public static SalvageReport verify(Path dir) {
+        return verify(dir, (checkedBytes, totalBytes) -> {});
+    }
+
+    /** Like {@link #verify(Path)}, and reports its progress. */
+    public static SalvageReport verify(Path dir, SalvageProgress progress) {
+        JvmFlags.require();
+        return StoreSalvage.run(new SystemFileSystem(), dir, true, progress);
+    }
+
+    /**
+     * Repairs a corrupt log that is not open, so that it opens with every intact batch at its offset. The offsets of
+     * lost records are never used again: a tail that reaches them throws {@link LostRecordsException} once, and {@link
+     * #read(long, int)} skips them. Corrupt files are kept with the suffix {@code .damaged}, so it needs space for a
+     * copy of each corrupt segment. After a crash or an error, call it again.
+     *
+     * @param dir the directory of a standalone log or a {@link LogStore}, or of one log in it. A broker's logs must be
+     *     given one by one, and only if no replica is intact
+     * @throws StorageException if the directory is in use, is missing or cannot be written
+     * @throws UnsupportedFormatException if other software wrote a batch that Tidemark cannot read
+     * @see LogConfig#onCorruption()
+     */
+    public static SalvageReport salvage(Path dir) {
+        return salvage(dir, (checkedBytes, totalBytes) -> {});
+    }
+
+    /** Like {@link #salvage(Path)}, and reports its progress. */
+    public static SalvageReport salvage(Path dir, SalvageProgress progress) {
+        JvmFlags.require();
+        return StoreSalvage.run(new SystemFileSystem(), dir, false, progress);
     }
 
     void own(LogRunner maintenance) {
@@ -732,7 +771,8 @@ public final class Log implements AutoCloseable {
     /**
      * Returns copies of records. To avoid copying, use {@link #tail} with a handler. Thread-safe.
      *
-     * @param fromOffset the first offset; within a gap, reading starts at the next record
+     * @param fromOffset the first offset; within a gap or a range that salvage found lost, reading starts at the next
+     *     record
      * @param recordsMax maximum number of records, 0 or more; fewer are returned once the copies fill a quarter of the
      *     heap
      * @return records in the order of their offsets, empty at the end of the log

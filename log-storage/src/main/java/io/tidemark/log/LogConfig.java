@@ -52,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  *     compacted regardless of the dirty ratio, at least 1 ms and {@code compactionLagMin}; default {@link #FOREVER}
  * @param explicitSettings the names of the stored settings that were set, in a builder or as constructor arguments.
  *     {@link #equals} ignores it.
+ * @param onCorruption what an open does about corruption; a broker's replica ignores it
  */
 public record LogConfig(
         int segmentBytes,
@@ -72,7 +73,8 @@ public record LogConfig(
         double dirtyRatioMin,
         Duration compactionLagMin,
         Duration compactionLagMax,
-        Set<String> explicitSettings) {
+        Set<String> explicitSettings,
+        OnCorruption onCorruption) {
     /** An unlimited duration. */
     public static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
     /** An unlimited size or count. */
@@ -120,6 +122,7 @@ public record LogConfig(
         Objects.requireNonNull(timestampType, "timestampType");
         Objects.requireNonNull(durability, "durability");
         Objects.requireNonNull(cleanupPolicy, "cleanupPolicy");
+        Objects.requireNonNull(onCorruption, "onCorruption");
         check(problems, "tombstoneRetention", tombstoneRetention, Duration.ZERO);
         check(problems, "compactionLagMin", compactionLagMin, Duration.ZERO);
         check(problems, "compactionLagMax", compactionLagMax, Duration.ofMillis(1));
@@ -223,6 +226,50 @@ public record LogConfig(
                 Set.of("retentionAge", "retentionBytes"));
     }
 
+    /** Creates a configuration whose log fails on corruption. */
+    public LogConfig(
+            int segmentBytes,
+            int indexIntervalBytes,
+            int indexBytes,
+            int batchBytesMax,
+            int extentBytes,
+            TimestampType timestampType,
+            Duration timestampDifferenceMax,
+            Duration segmentAge,
+            Duration retentionAge,
+            long retentionBytes,
+            LogDurability durability,
+            long flushRecords,
+            Duration flushInterval,
+            CleanupPolicy cleanupPolicy,
+            Duration tombstoneRetention,
+            double dirtyRatioMin,
+            Duration compactionLagMin,
+            Duration compactionLagMax,
+            Set<String> explicitSettings) {
+        this(
+                segmentBytes,
+                indexIntervalBytes,
+                indexBytes,
+                batchBytesMax,
+                extentBytes,
+                timestampType,
+                timestampDifferenceMax,
+                segmentAge,
+                retentionAge,
+                retentionBytes,
+                durability,
+                flushRecords,
+                flushInterval,
+                cleanupPolicy,
+                tombstoneRetention,
+                dirtyRatioMin,
+                compactionLagMin,
+                compactionLagMax,
+                explicitSettings,
+                OnCorruption.FAIL);
+    }
+
     private static void check(List<String> problems, String name, long value, long minimum, long maximum) {
         if (value < minimum || value > maximum) {
             problems.add(name + "=" + value + " is outside " + minimum + " to " + maximum);
@@ -264,7 +311,8 @@ public record LogConfig(
                 tombstoneRetention,
                 dirtyRatioMin,
                 compactionLagMin,
-                compactionLagMax);
+                compactionLagMax,
+                onCorruption);
     }
 
     RetentionRules retention() {
@@ -305,7 +353,8 @@ public record LogConfig(
                 .tombstoneRetention(tombstoneRetention)
                 .dirtyRatioMin(dirtyRatioMin)
                 .compactionLagMin(compactionLagMin)
-                .compactionLagMax(compactionLagMax);
+                .compactionLagMax(compactionLagMax)
+                .onCorruption(onCorruption);
         builder.explicit.retainAll(explicitSettings);
         return builder;
     }
@@ -331,6 +380,7 @@ public record LogConfig(
         private Duration compactionLagMin = Duration.ZERO;
         private Duration compactionLagMax = FOREVER;
 
+        private OnCorruption onCorruption = OnCorruption.FAIL;
         private final Set<String> explicit = new HashSet<>();
 
         private Builder() {}
@@ -448,6 +498,12 @@ public record LogConfig(
             return set("compactionLagMax");
         }
 
+        /** Sets {@link LogConfig#onCorruption()}. The default is to fail. It is not stored with the log. */
+        public Builder onCorruption(OnCorruption action) {
+            this.onCorruption = action;
+            return this;
+        }
+
         /**
          * Validates the settings and builds the configuration.
          *
@@ -474,7 +530,8 @@ public record LogConfig(
                     dirtyRatioMin,
                     compactionLagMin,
                     compactionLagMax,
-                    explicit);
+                    explicit,
+                    onCorruption);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.TruncationHistory;
@@ -185,18 +186,31 @@ public final class LogPositions {
         synchronized (lock) {
             try {
                 file.deleteTemporary();
-                final Map<String, Long> positions = file.read();
+                final Map<String, Long> positions = file.read(state.bounds().get(Bound.POSITIONS_SUM));
                 final long end = log.logEndOffset();
                 if (isUncertain || positions.values().stream().anyMatch(offset -> offset > end)) {
                     positions.replaceAll((name, offset) -> Math.min(offset, end));
-                    file.write(positions);
+                    store(positions);
                 }
+                state.bounds().raise(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
             } catch (final CorruptLogException e) {
                 // The records stay available. Every call that needs a position throws.
                 System.getLogger(Log.class.getName()).log(System.Logger.Level.WARNING, e.getMessage());
+                allowDeletionIfCorrupt();
             } catch (final IOException e) {
                 throw state.fail("positions cannot be lowered to the log end", e);
             }
+        }
+    }
+
+    /** Deleting a file that was reported as corrupt is a deliberate way to remove all positions. */
+    private void allowDeletionIfCorrupt() {
+        try {
+            if (file.isCorrupt()) {
+                state.bounds().lower(Bound.POSITIONS_SUM, 0);
+            }
+        } catch (final IOException e) {
+            throw state.fail("positions cannot be checked", e);
         }
     }
 
@@ -210,7 +224,7 @@ public final class LogPositions {
     private Map<String, Long> read() {
         state.requireOpen();
         try {
-            return file.read();
+            return file.read(state.bounds().get(Bound.POSITIONS_SUM));
         } catch (final IOException e) {
             throw LogDirectories.failed("positions cannot be read", directory, e);
         }
@@ -219,11 +233,18 @@ public final class LogPositions {
     private void write(Map<String, Long> positions) {
         try {
             isUncertain = true;
-            file.write(positions);
+            store(positions);
             isUncertain = false;
         } catch (final IOException e) {
             throw LogDirectories.failed("positions cannot be written", directory, e);
         }
+    }
+
+    private void store(Map<String, Long> positions) throws IOException {
+        final long sum = PositionsFile.sumOf(positions);
+        state.bounds().lower(Bound.POSITIONS_SUM, sum);
+        file.write(positions);
+        state.bounds().raise(Bound.POSITIONS_SUM, sum);
     }
 
     private static void requireName(String name) {

@@ -46,6 +46,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -272,7 +273,7 @@ public final class LogStore implements AutoCloseable {
      * @param config settings
      * @return the log; {@link #closeLog} or its own {@code close} closes it
      * @throws IllegalStateException if it is open
-     * @throws CorruptLogException if there is corruption below its recovery point
+     * @throws CorruptLogException if flushed records are corrupt or missing; see {@link Log#salvage}
      * @throws StorageException if an I/O error occurs
      * @see #openLog(TopicPartition, UUID, LogConfig, LongSupplier)
      */
@@ -291,7 +292,7 @@ public final class LogStore implements AutoCloseable {
      *     log; called by any thread; negative to keep all records be deleted
      * @return the log; {@link #closeLog} or its own {@code close} closes it
      * @throws IllegalStateException if it is open
-     * @throws CorruptLogException if there is corruption below its recovery point
+     * @throws CorruptLogException if flushed records are corrupt or missing; see {@link Log#salvage}
      * @throws StorageException if an I/O error occurs
      */
     public Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
@@ -304,14 +305,15 @@ public final class LogStore implements AutoCloseable {
      * stored.
      */
     public Log openReplica(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
-        return openLog(tp, topicId, config, new LogUse(retentionLimit, false), false);
+        return openLog(tp, topicId, config, new LogUse(retentionLimit, false), false, true);
     }
 
     Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LogUse use) {
-        return openLog(tp, topicId, config, use, true);
+        return openLog(tp, topicId, config, use, true, false);
     }
 
-    private Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings) {
+    private Log openLog(
+            TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings, boolean isReplica) {
         Objects.requireNonNull(tp, "tp");
         Objects.requireNonNull(topicId, "topicId");
         Objects.requireNonNull(config, "config");
@@ -326,7 +328,7 @@ public final class LogStore implements AutoCloseable {
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
-            final Log log = loader.open(tp, topicId, config, use);
+            final Log log = loader.open(tp, topicId, config, use, isReplica);
             finishOpening(log, storesSettings);
             logs.add(log);
             storeMetadata.logOpened(log);
@@ -374,7 +376,10 @@ public final class LogStore implements AutoCloseable {
         requireOpen();
         final List<TopicPartition> unclean = new ArrayList<>(existing());
         unclean.removeIf(partition -> logs.get(partition) != null || !storeMetadata.needsRecovery(partition));
-        return new StoreRecovery(this, config, listener, unclean.size()).run(unclean, executor);
+        // A directory that no broker uses has the only copy of its logs.
+        final LogUse use = new LogUse(() -> Log.NO_OFFSET, false);
+        final BiFunction<TopicPartition, UUID, Log> opener = (tp, id) -> openLog(tp, id, config, use, false, false);
+        return new StoreRecovery(this, opener, listener, unclean.size()).run(unclean, executor);
     }
 
     /**
@@ -399,8 +404,8 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Sets the listener that decides whether a log fails when {@link #maintain()} finds corruption. By default it
-     * fails, and can be used again after reopening.
+     * Sets the listener that decides whether a log fails when {@link #maintain()} finds corruption. By default a
+     * replica fails, and any other log stays usable and logs an error, unless one of its segments has disappeared.
      *
      * @param listener returns true to fail the log; called by the maintenance thread, possibly once per scrub interval;
      *     must not block or use the log

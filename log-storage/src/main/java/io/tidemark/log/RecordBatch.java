@@ -8,6 +8,7 @@ import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
+import io.tidemark.log.format.LostBatch;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -107,6 +108,11 @@ public final class RecordBatch {
     /** Returns the record count from the header. */
     public int recordCount() {
         return BatchDescriptor.recordCount(buffer, index);
+    }
+
+    /** Returns whether this empty batch stands for records that {@linkplain Log#salvage salvage} found lost. */
+    public boolean isLost() {
+        return LostBatch.is(buffer, index);
     }
 
     /**

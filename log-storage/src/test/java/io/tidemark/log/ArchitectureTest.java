@@ -106,6 +106,7 @@ class ArchitectureTest {
                     "io.tidemark.log.checkpoint",
                     "io.tidemark.log.format",
                     "io.tidemark.log.io",
+                    "io.tidemark.log.io.internal",
                     "io.tidemark.log.retention",
                     "io.tidemark.log.segment",
                     "java..",

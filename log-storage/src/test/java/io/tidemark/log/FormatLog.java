@@ -174,11 +174,13 @@ record FormatLog(long start, long end, List<String> records) {
             int at = 0;
             while (at < bytes.limit() && !isOver && !isDeadTail) {
                 final FormatReader.Batch batch = FormatReader.batchAt(bytes, at);
-                if (batch != null && batch.baseOffset() >= nextBase) {
+                if (batch != null && end == nextBase && batch.baseOffset() >= nextBase) {
                     isDeadTail = true;
                 } else if (batch == null
                         || batch.baseOffset() < end
+                        || batch.baseOffset() < segments.get(i).base
                         || batch.lastOffset() >= nextBase
+                        || (batch.baseOffset() > end && overlapsNext(bytes, batch))
                         || batch.epoch() < epoch) {
                     final boolean isZero = isZeroFrom(bytes, at);
                     final boolean isFollowed = segments.subList(i + 1, segments.size()).stream()
@@ -202,6 +204,11 @@ record FormatLog(long start, long end, List<String> records) {
             segments.remove(segments.size() - 1);
         }
         return Math.max(end, segments.get(segments.size() - 1).base);
+    }
+
+    private static boolean overlapsNext(ByteBuffer bytes, FormatReader.Batch batch) {
+        final long next = batch.end() + 8 <= bytes.limit() ? bytes.getLong((int) batch.end()) : 0;
+        return next > 0 && next <= batch.lastOffset();
     }
 
     private static boolean isZeroFrom(ByteBuffer bytes, int from) {

@@ -204,7 +204,7 @@ class FormatLogTest {
         disk.reboot(boot);
         final LogStore store = CrashScript.open(data, disk);
         try {
-            return described(store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, CONFIG));
+            return described(store.openReplica(CrashScript.PARTITION, CrashScript.TOPIC, CONFIG, () -> 0));
         } catch (final CorruptLogException e) {
             return null;
         } finally {

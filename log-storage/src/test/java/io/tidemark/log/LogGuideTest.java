@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import javax.tools.ToolProvider;
 import org.agrona.DirectBuffer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +24,7 @@ class LogGuideTest {
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"LogQuickstart", "LogCursorExample"})
+    @ValueSource(strings = {"LogQuickstart", "LogCursorExample", "LogSalvageExample"})
     void shouldShowTheProgramThatIsCompiledAndRun(String name) throws IOException {
         final Path program = PROGRAMS.resolve(name + ".java");
         final String guide = Files.readString(Path.of("../docs/guide/log.md"));
@@ -35,6 +36,24 @@ class LogGuideTest {
     @ParameterizedTest
     @CsvSource({"LogQuickstart, 0 two pears;1 three plums;four figs;", "LogCursorExample, 0 t 9;1 t 11;"})
     void shouldRunTheProgram(String name, String lines) throws IOException, InterruptedException {
+        assertEquals(lines.replace(';', '\n'), run(name, ""));
+    }
+
+    @Test
+    void shouldSalvageACorruptLog() throws IOException, InterruptedException {
+        final Path log = directory.resolve("corrupt");
+        try (Log written = Log.open(log)) {
+            List.of("pears", "plums", "figs").forEach(value -> written.append(value.getBytes(StandardCharsets.UTF_8)));
+        }
+        final Path segment = log.resolve("log-0/00000000000000000000.log");
+        final String bytes = Files.readString(segment, StandardCharsets.ISO_8859_1);
+        Files.writeString(segment, bytes.replace("plums", "plugs"), StandardCharsets.ISO_8859_1);
+
+        assertEquals(
+                "lost offsets: 1\npears\nlost 1, continuing at 2\nfigs\n", run("LogSalvageExample", log.toString()));
+    }
+
+    private String run(String name, String argument) throws IOException, InterruptedException {
         final Path program = PROGRAMS.resolve(name + ".java");
         final String classPath = placeOf(Log.class) + ":" + placeOf(DirectBuffer.class);
         final int compiled = ToolProvider.getSystemJavaCompiler()
@@ -47,12 +66,13 @@ class LogGuideTest {
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",
                         directory + ":" + classPath,
-                        name))
+                        name,
+                        argument))
                 .redirectErrorStream(true)
                 .start();
         final String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, process.waitFor(), output);
-        assertEquals(lines.replace(';', '\n'), output);
+        return output;
     }
 
     private static Path placeOf(Class<?> type) {

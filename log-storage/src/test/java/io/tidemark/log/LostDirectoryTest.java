@@ -101,11 +101,11 @@ class LostDirectoryTest {
     // D-04, D-08: a log that lost files after a clean shutdown is rejected, by the next process too, until the files
     // are restored or the loss is explicitly accepted. Otherwise the missing last segment would go unnoticed.
     @Test
-    void shouldRejectALogThatIsSmallerThanWhenItWasClosed() throws IOException {
+    void shouldRejectAReplicaThatIsSmallerThanWhenItWasClosed() throws IOException {
         final Path whole = disk.resolve("whole");
         final List<String> lines;
         try (LogStore store = open(whole, new FaultyFileSystem())) {
-            final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+            final Log log = store.openReplica(ORDERS, TOPIC, SMALL, () -> 0);
             for (int i = 0; i < 30; i++) {
                 TestBatches.append(log, i / 10, "value-" + i + "x".repeat(400));
             }
@@ -132,9 +132,9 @@ class LostDirectoryTest {
                 final Path mark = lost.resolveSibling("tidemark.missing");
                 for (int start = 0; start < 3; start++) {
                     final LogStore store = open(data, new FaultyFileSystem());
-                    final CorruptLogException error =
-                            assertThrows(CorruptLogException.class, () -> store.openLog(ORDERS, TOPIC, SMALL));
-                    assertTrue(String.valueOf(error.getMessage()).endsWith("delete " + mark), error.getMessage());
+                    final CorruptLogException error = assertThrows(
+                            CorruptLogException.class, () -> store.openReplica(ORDERS, TOPIC, SMALL, () -> 0));
+                    assertTrue(String.valueOf(error.getMessage()).contains("delete " + mark), error.getMessage());
                     assertEquals(List.of("0@1=u"), TestBatches.records(store.openLog(USERS, TOPIC, SMALL), 0));
                     if (start == 1) {
                         store.close();
@@ -149,10 +149,11 @@ class LostDirectoryTest {
                 }
                 try (LogStore store = open(data, new FaultyFileSystem())) {
                     if (i % 2 == 0) {
-                        assertEquals(lines, TestBatches.records(store.openLog(ORDERS, TOPIC, SMALL), 0));
+                        assertEquals(lines, TestBatches.records(store.openReplica(ORDERS, TOPIC, SMALL, () -> 0), 0));
                         assertFalse(Files.exists(mark));
                     } else if (left < 0) {
-                        assertTrue(store.openLog(ORDERS, TOPIC, SMALL).logEndOffset() > 0);
+                        assertTrue(
+                                store.openReplica(ORDERS, TOPIC, SMALL, () -> 0).logEndOffset() > 0);
                     }
                 }
                 Directories.deleteAll(data);

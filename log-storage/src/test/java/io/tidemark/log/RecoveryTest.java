@@ -10,8 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -159,8 +161,12 @@ class RecoveryTest {
         final Path last = lastSegment(copy);
         final int size = usedBytes(last) / 20;
         overwrite(last, 10L * size + 100, new byte[] {1, 2, 3});
-        try (Log log = Log.openSingleWriter(copy, SMALL)) {
+        // Only a power failure can leave whole batches behind a torn one.
+        final FaultyFileSystem rebooted = new FaultyFileSystem();
+        try (Log log = SampleLog.open(CrashScript.open(copy, rebooted), SMALL)) {
             assertEquals(expected(0, 10), records(log, 0));
+            assertTrue(Files.readString(last.resolveSibling("tidemark.cut"), StandardCharsets.ISO_8859_1)
+                    .contains(value(19)));
             append(log, 0, value(10));
             final Path again = directory.resolve("again");
             copy(copy, again);
@@ -210,11 +216,14 @@ class RecoveryTest {
     // ST-05: a recovery point beyond the log end is lowered durably. A later torn write below the old point is
     // therefore truncated.
     @Test
-    void shouldClampARecoveryPointBeyondTheEnd() throws IOException {
+    void shouldClampAReplicasRecoveryPointBeyondTheEnd() throws IOException {
         final Path copy = killed(30);
         final Path again = directory.resolve("again");
         Files.writeString(copy.resolve(KAFKAS_POINTS), "0\n1\nlog 0 5000\n");
-        try (Log log = Log.openSingleWriter(copy, SMALL)) {
+        assertThrows(CorruptLogException.class, () -> Log.openSingleWriter(copy, SMALL));
+        try (LogStore store = LogStore.open(copy, LogStoreConfig.defaults())) {
+            final TopicPartition name = new TopicPartition("log", 0);
+            final Log log = store.openReplica(name, store.topicIdOf(name).orElseThrow(), SMALL, () -> 0);
             assertEquals(expected(0, 30), records(log, 0));
             assertTrue(log.flushedOffset() <= 30);
             assertEquals(4970, log.recoveryReport().lostOffsets());

@@ -146,7 +146,7 @@ class StoredSettingsTest {
             final Path meta = DATA.resolve("meta.properties");
             SmallFile.replace(disk, meta, SmallFile.read(disk, meta) + "cluster.id=c\nnode.id=1\n");
         }
-        disk.delete(FILE);
+        deleteAsIfNeverStored();
         if (!sign.equals("checkpoint")) {
             disk.delete(FILE.resolveSibling(CleanerCheckpoint.FILE_NAME));
         }
@@ -166,7 +166,7 @@ class StoredSettingsTest {
         table.open(disk, DATA);
         table.append("a=1", "a=2");
         table.close();
-        disk.delete(FILE);
+        deleteAsIfNeverStored();
         reopen(LogConfig.builder());
         assertEquals(1, warnings.count("the defaults apply", "table-0"));
         assertEquals(2, startAfterAMonth());
@@ -215,5 +215,10 @@ class StoredSettingsTest {
         assertEquals(0, warnings.count(directory.toString()));
         Log.open(directory, flushing).close();
         assertEquals(1, warnings.count(directory.toString(), "maintain() has not been called"));
+    }
+
+    private void deleteAsIfNeverStored() throws IOException {
+        disk.delete(FILE);
+        disk.delete(FILE.resolveSibling("tidemark.bounds"));
     }
 }

@@ -70,8 +70,9 @@ class UnusualDirectoriesTest {
         final ByteArrayOutputStream content = new ByteArrayOutputStream();
         content.writeBytes(bytes(TestBatches.replicated(0, 1, "near")));
         content.writeBytes(bytes(TestBatches.replicated(far, 1, "far")));
-        Files.createFile(log.resolve("tidemark.gaps"));
+
         Files.write(log.resolve(FIRST + ".log"), content.toByteArray());
+        Files.createFile(log.resolve("tidemark.gaps"));
         for (final String suffix : List.of(".index", ".timeindex", ".summary")) {
             Files.deleteIfExists(log.resolve(FIRST + suffix));
         }
@@ -364,9 +365,10 @@ class UnusualDirectoriesTest {
 
     // A power failure lost the topic id but not the other files. The broker may never open this log by name again.
     @Test
-    void shouldQuarantineALogWithoutATopicId() throws IOException {
+    void shouldQuarantineAReplicaWithoutATopicId() throws IOException {
         final TopicPartition partition = new TopicPartition("orders", 0);
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
+            store.life().bind("cluster", 1);
             TestBatches.append(store.openLog(partition, new UUID(4, 4), SMALL), 0, "a");
         }
         Files.delete(directory.resolve("tidemark.clean-stop"));
@@ -387,6 +389,7 @@ class UnusualDirectoriesTest {
         final TopicPartition partition = new TopicPartition("orders", 0);
         final UUID topic = new UUID(4, 4);
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
+            store.life().bind("cluster", 1);
             TestBatches.append(store.openLog(partition, topic, SMALL), 0, "gone");
         }
         final Path log = directory.resolve("orders-0");

@@ -11,7 +11,6 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.PartitionLeader;
-import io.tidemark.transport.ReceivedBatches;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Schema;
@@ -572,7 +571,7 @@ public final class ConsumeService {
         try {
             for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
                 batch.wrap(slice.buffer(), at, end - at);
-                if (batch.recordCount() != 0 || (!skipsLost && ReceivedBatches.isLost(batch))) {
+                if (batch.recordCount() != 0 || (!skipsLost && batch.isLost())) {
                     return false;
                 }
                 batch.ensureValid();

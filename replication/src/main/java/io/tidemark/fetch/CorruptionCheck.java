@@ -8,7 +8,6 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.partition.PartitionLeader;
-import io.tidemark.transport.ReceivedBatches;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,7 +89,7 @@ final class CorruptionCheck {
         if (epoch < 0 || epoch > log.latestEpoch()) {
             return false;
         }
-        if (ReceivedBatches.isLost(batch)) {
+        if (batch.isLost()) {
             // Its range may span epochs.
             return true;
         }

@@ -16,8 +16,6 @@ public final class ReceivedBatches {
     /** As {@code endOffset}, when the reply gives no bound. */
     public static final long UNBOUNDED = Long.MAX_VALUE;
 
-    private static final int LOST_MARK = 0x4C4F5354;
-
     private final boolean checksEpochs;
 
     /** The base offset of the batch that the previous reply left unconfirmed, or -1. */
@@ -26,11 +24,6 @@ public final class ReceivedBatches {
     /** A follower checks epochs too, because a wrong one in its log would make it reject the batches after it. */
     public ReceivedBatches(boolean checksEpochs) {
         this.checksEpochs = checksEpochs;
-    }
-
-    /** Returns whether this is the batch that salvage stores in place of lost records. */
-    public static boolean isLost(RecordBatch batch) {
-        return batch.recordCount() == 0 && batch.baseSequence() == LOST_MARK && batch.producerId() == -1;
     }
 
     /**

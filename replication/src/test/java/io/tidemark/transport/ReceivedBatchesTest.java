@@ -98,8 +98,8 @@ class ReceivedBatchesTest {
     @Test
     void shouldRecognizeTheBatchThatSalvageStores() {
         UnsafeBuffer reply = reply(0);
-        assertTrue(ReceivedBatches.isLost(batch.wrap(reply, 0, SIZE)));
+        assertTrue(batch.wrap(reply, 0, SIZE).isLost());
         reply.putInt(SEQUENCE_AT, -1);
-        assertFalse(ReceivedBatches.isLost(batch.wrap(reply, 0, SIZE)));
+        assertFalse(batch.wrap(reply, 0, SIZE).isLost());
     }
 }

@@ -39,15 +39,17 @@ public final class MissingMarker {
         return size;
     }
 
+    public static String describe(Path directory, long found, long expected) {
+        return "log is smaller than when it was closed, files are missing or truncated: directory=" + directory
+                + ", sizeBytes=" + found + ", expectedBytes=" + expected;
+    }
+
     /** Writes the marker on a best-effort basis and returns the exception to throw. */
     public static CorruptLogException reject(FileSystem fileSystem, Path directory, long found, long expected) {
         final Path path = directory.resolve(FILE_NAME);
-        final CorruptLogException rejection = new CorruptLogException(
-                "log is smaller than when it was closed, files are missing or truncated: directory=" + directory
-                        + ", sizeBytes=" + found + ", expectedBytes=" + expected
-                        + "; restore them or fetch the log from another replica;"
-                        + " to continue with the remaining data, delete "
-                        + path);
+        final CorruptLogException rejection = new CorruptLogException(describe(directory, found, expected)
+                + "; restore them, or to continue with the remaining data, delete "
+                + path);
         try {
             if (sizeBytes(fileSystem, directory) != expected) {
                 SmallFile.replaceSealed(fileSystem, path, BEGINNING + expected + "\n");

@@ -68,4 +68,11 @@ public final class PartitionMetadata {
         final Matcher later = LATER_VERSION.matcher(text == null ? "" : text);
         return later.lookingAt() ? Optional.of(later.group(1)) : Optional.empty();
     }
+
+    /** Whether the text has no id, and is not that of a later version. One that differs in a digit only is corrupt. */
+    public static boolean isCorrupt(String text) {
+        return parse(text).isEmpty()
+                && (laterVersion(text).isEmpty()
+                        || parse(text.replaceFirst("\\d", "0")).isPresent());
+    }
 }

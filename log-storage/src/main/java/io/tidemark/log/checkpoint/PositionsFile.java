@@ -5,6 +5,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -14,6 +15,8 @@ import java.util.regex.Pattern;
 public final class PositionsFile {
     private static final String VERSION = "version=1\n";
     private static final Pattern ENTRY = Pattern.compile("position\\.([^=]+)=(\\d+)");
+
+    private static final Pattern NAME = Pattern.compile("position\\.([A-Za-z0-9._-]{1,249})=");
 
     private final FileSystem fileSystem;
     private final Path path;
@@ -43,10 +46,61 @@ public final class PositionsFile {
         return positions;
     }
 
+    /** Like {@link #read()}, and also throws if the file is missing or older than one that had this sum. */
+    public Map<String, Long> read(long sumMin) throws IOException {
+        final Map<String, Long> positions = read();
+        if (sumOf(positions) < sumMin) {
+            throw new CorruptLogException(problem() + "; restore it, or run 'tidemark log salvage' or Log.salvage");
+        }
+        return positions;
+    }
+
+    /** Returns a number that rises with every position that advances or is added. */
+    public static long sumOf(Map<String, Long> positions) {
+        long sum = 0;
+        for (final long offset : positions.values()) {
+            sum = offset >= Long.MAX_VALUE - sum ? Long.MAX_VALUE : sum + offset + 1;
+        }
+        return sum;
+    }
+
+    public boolean isCorrupt() throws IOException {
+        return fileSystem.exists(path) && SmallFile.readSealed(fileSystem, path) == null;
+    }
+
+    /** Returns the names that a corrupt file still shows. */
+    public List<String> readNames() throws IOException {
+        final String text = SmallFile.read(fileSystem, path);
+        return NAME.matcher(text == null ? "" : text)
+                .results()
+                .map(name -> name.group(1))
+                .toList();
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    public String problem() {
+        return "positions file is " + (fileSystem.exists(path) ? "corrupt or an older copy" : "missing") + ": file="
+                + path;
+    }
+
+    /** Replaces the file, and keeps the old one under another name. A crash in between leaves no positions. */
+    public void replace(Map<String, Long> positions, Path original) throws IOException {
+        SmallFile.prepare(fileSystem, path, SmallFile.sealed(encode(positions)));
+        fileSystem.rename(path, original);
+        SmallFile.commit(fileSystem, path);
+    }
+
     public void write(Map<String, Long> positions) throws IOException {
+        SmallFile.replaceSealed(fileSystem, path, encode(positions));
+    }
+
+    private static String encode(Map<String, Long> positions) {
         final StringBuilder text = new StringBuilder(VERSION);
         positions.forEach((name, offset) -> text.append("position." + name + "=" + offset + "\n"));
-        SmallFile.replaceSealed(fileSystem, path, text.toString());
+        return text.toString();
     }
 
     /** Removes what an interrupted write left. */
@@ -58,7 +112,7 @@ public final class PositionsFile {
     }
 
     private CorruptLogException corrupt() {
-        return new CorruptLogException(
-                "positions file is corrupt: file=" + path + "; restore it, or delete it to remove all positions");
+        return new CorruptLogException("positions file is corrupt: file=" + path
+                + "; restore it, or run 'tidemark log salvage' or Log.salvage");
     }
 }

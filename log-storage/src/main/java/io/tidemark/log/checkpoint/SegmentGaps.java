@@ -7,7 +7,6 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -53,15 +52,21 @@ public final class SegmentGaps {
      * gap. Where this is true, a raised base offset still shows: the batch then overlaps whatever follows it.
      */
     public static boolean mayBeInsideSegments(FileSystem fileSystem, Path logDirectory) throws IOException {
-        for (final String marker : List.of(COPIED_GAPS, CleanerCheckpoint.FILE_NAME, FILE_NAME)) {
-            if (fileSystem.exists(logDirectory.resolve(marker))) {
-                return true;
-            }
+        if (fileSystem.exists(logDirectory.resolve(CleanerCheckpoint.FILE_NAME))
+                || mayBeCopied(fileSystem, logDirectory)) {
+            return true;
         }
         // A first compaction pass that was interrupted leaves no marker, and only the settings rule it out.
         final Map<String, String> settings = SettingsFile.read(fileSystem, logDirectory);
         final String policy = settings == null ? null : settings.get(SettingsFile.POLICY);
-        return policy == null || CleanupPolicy.parse(policy).compacts() || !recordsImports(fileSystem, logDirectory);
+        return policy == null || CleanupPolicy.parse(policy).compacts();
+    }
+
+    /** Whether the log may have batches, and gaps between them, that it took from a leader or from Kafka. */
+    public static boolean mayBeCopied(FileSystem fileSystem, Path logDirectory) throws IOException {
+        return fileSystem.exists(logDirectory.resolve(COPIED_GAPS))
+                || fileSystem.exists(logDirectory.resolve(FILE_NAME))
+                || !recordsImports(fileSystem, logDirectory);
     }
 
     /** A cluster's directory may have been imported by a release that did not record it. */
@@ -89,6 +94,7 @@ public final class SegmentGaps {
         return new MissingSegmentException(
                 "a segment is missing or incomplete: directory=" + logDirectory + ", fromOffset="
                         + fromOffset + ", nextOffset=" + nextOffset
-                        + "; restore the file, or read from nextOffset to skip the lost records");
+                        + "; restore the file, read from nextOffset to skip the lost records,"
+                        + " or run 'tidemark log salvage'");
     }
 }

@@ -19,6 +19,9 @@ public final class SettingsFile {
     public static final String FILE_NAME = "tidemark.settings";
     public static final String POLICY = "cleanupPolicy";
 
+    /** Counts the writes of the file, so that an older copy shows. Absent in the first. */
+    private static final String GENERATION = "generation";
+
     private static final String VERSION = "version=1\n";
     private static final String UNLIMITED = "unlimited";
     private static final List<Setting> SETTINGS = List.of(
@@ -95,9 +98,19 @@ public final class SettingsFile {
         return SETTINGS.stream().skip(1).allMatch(setting -> values.containsKey(setting.name)) ? values : null;
     }
 
+    /** Removes the generation from what {@link #read} returned, and returns it. */
+    public static long takeGeneration(Map<String, String> values) {
+        final String text = values.remove(GENERATION);
+        return text == null ? 1 : SmallNumber.parse(text);
+    }
+
     /** Replaces the file atomically and durably. */
-    public static void write(FileSystem fileSystem, Path logDirectory, Map<String, String> values) throws IOException {
+    public static void write(FileSystem fileSystem, Path logDirectory, Map<String, String> values, long generation)
+            throws IOException {
         final StringBuilder text = new StringBuilder(VERSION);
+        if (generation > 1) {
+            text.append(GENERATION).append('=').append(generation).append('\n');
+        }
         values.forEach(
                 (name, value) -> text.append(name).append('=').append(value).append('\n'));
         SmallFile.replaceSealed(fileSystem, logDirectory.resolve(FILE_NAME), text.toString());

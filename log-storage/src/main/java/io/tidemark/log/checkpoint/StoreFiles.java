@@ -1,7 +1,8 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.StorageException;
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageIdentity;
+import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.io.FileSystem;
 import java.io.IOException;
 import java.io.StringReader;
@@ -24,20 +25,58 @@ public final class StoreFiles {
 
     private final FileSystem fileSystem;
     private final Path directory;
+    private final @Nullable Discard discard;
+
+    /** Takes a corrupt file out of the way. */
+    @FunctionalInterface
+    public interface Discard {
+        void accept(Path file, String problem) throws IOException;
+    }
 
     public StoreFiles(FileSystem fileSystem, Path directory) {
+        this(fileSystem, directory, null);
+    }
+
+    /** With {@code discard}, corrupt files are replaced. A broker's files cannot be rebuilt, and always throw. */
+    public StoreFiles(FileSystem fileSystem, Path directory, @Nullable Discard discard) {
         this.fileSystem = fileSystem;
         this.directory = directory;
+        this.discard = discard;
     }
 
     public StorageIdentity openIdentity() throws IOException {
         final String text = SmallFile.read(fileSystem, directory.resolve(META));
-        if (text == null) {
-            final StorageIdentity fresh =
-                    new StorageIdentity(Optional.empty(), OptionalInt.empty(), fileSystem.newId());
-            writeIdentity(fresh);
-            return fresh;
+        if (text != null) {
+            try {
+                return parseIdentity(text);
+            } catch (final CorruptLogException | UnsupportedFormatException e) {
+                // Only a state of this version shows that no later release wrote the file.
+                if (discard == null
+                        || isBrokers()
+                        || (e instanceof UnsupportedFormatException && parseState() == null)) {
+                    throw e;
+                }
+                discard.accept(directory.resolve(META), "it has no valid version or directory id");
+            }
         }
+        final StorageIdentity fresh = new StorageIdentity(Optional.empty(), OptionalInt.empty(), fileSystem.newId());
+        writeIdentity(fresh);
+        return fresh;
+    }
+
+    private boolean isBrokers() throws IOException {
+        final String meta = SmallFile.read(fileSystem, directory.resolve(META));
+        final StoreState state = parseState();
+        return (meta != null && (meta.contains("cluster.id") || meta.contains("node.id")))
+                || (state != null && state.incarnation() >= 0);
+    }
+
+    private @Nullable StoreState parseState() throws IOException {
+        final String text = SmallFile.readSealed(fileSystem, directory.resolve(STATE));
+        return text == null ? null : StoreState.parse(text);
+    }
+
+    private StorageIdentity parseIdentity(String text) throws IOException {
         final Properties properties = new Properties();
         try {
             properties.load(new StringReader(text));
@@ -78,9 +117,12 @@ public final class StoreFiles {
         SmallFile.replace(fileSystem, directory.resolve(META), text.toString());
     }
 
-    private StorageException corrupt(String name, String what) {
-        return new StorageException("file of the data directory is corrupt: file=" + directory.resolve(name) + ", "
-                + what + "; restore the file, or empty the directory and let the broker fetch its logs again");
+    private CorruptLogException corrupt(String name, String what) throws IOException {
+        return new CorruptLogException("file of the data directory is corrupt: file=" + directory.resolve(name) + ", "
+                + what + "; restore the file, or "
+                + (isBrokers()
+                        ? "move the directory aside if other replicas have all its logs, and let the broker fetch them"
+                        : "run 'tidemark log salvage' or Log.salvage, which keeps the records"));
     }
 
     public StoreState readState() throws IOException {
@@ -88,12 +130,15 @@ public final class StoreFiles {
         if (!fileSystem.exists(path)) {
             return StoreState.NEW;
         }
-        final String text = SmallFile.readSealed(fileSystem, path);
-        final StoreState state = text == null ? null : StoreState.parse(text);
-        if (state == null) {
+        final StoreState state = parseState();
+        if (state != null) {
+            return state;
+        }
+        if (discard == null || isBrokers()) {
             throw corrupt(STATE, "its checksum or content is wrong");
         }
-        return state;
+        discard.accept(path, "its checksum or content is wrong");
+        return StoreState.NEW;
     }
 
     public void writeState(StoreState state) throws IOException {

@@ -1,5 +1,6 @@
 package io.tidemark.log.checkpoint;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,6 +46,6 @@ public record TruncationMarker(long endOffset, int sizeBytes) {
                 return new TruncationMarker(end, (int) size);
             }
         }
-        throw new IOException("truncation marker is corrupt: file=" + path);
+        throw new CorruptLogException("truncation marker is corrupt: file=" + path);
     }
 }

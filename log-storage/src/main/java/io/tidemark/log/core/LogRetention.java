@@ -4,6 +4,7 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -327,6 +328,7 @@ public final class LogRetention {
 
     /** Deletes the oldest segments. The caller holds the flush lock. */
     private void drop(int dropped, long startOffset) throws IOException {
+        state.bounds().raiseDurably(LowerBounds.Bound.LOG_START, startOffset);
         final LogView before = state.advanceStart(dropped, startOffset);
         state.callbacks().sizeLimit().invalidate();
         for (int i = 0; i < dropped; i++) {

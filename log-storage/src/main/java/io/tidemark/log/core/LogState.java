@@ -2,7 +2,6 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.DiskFullException;
-import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.OffsetOutOfRangeException;
@@ -11,6 +10,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.io.FileInUseException;
@@ -102,6 +102,8 @@ public final class LogState {
     private volatile RetentionRules retentionRules;
 
     private volatile boolean closed;
+    /** Set before the log is published. */
+    private LowerBounds bounds;
 
     public LogState(
             TopicPartition partition,
@@ -120,6 +122,7 @@ public final class LogState {
         this.history = new EpochHistory(logDir);
         this.directorySync = new DirectorySync(logDir.fileSystem(), logDir.directory());
         this.fileCheck = new LogFileCheck(this, host);
+        this.bounds = LowerBounds.none(logDir.fileSystem());
         this.view = recovered.view();
         this.recoveredEnd = recovered.view().endOffset();
         this.epochs = recovered.epochs();
@@ -237,18 +240,6 @@ public final class LogState {
                 cause);
     }
 
-    /**
-     * Returns the error for bytes of the log that are not a valid batch any more. The log does not fail by it.
-     *
-     * @return to be thrown by the caller
-     */
-    public static CorruptLogException corrupt(String place, InvalidBatchException cause) {
-        return new CorruptLogException(
-                "log is corrupt: " + place + ", problem=" + cause.getMessage()
-                        + "; 'tidemark log verify' shows the extent; earlier and later records are readable",
-                cause);
-    }
-
     void changeEpochs(UnaryOperator<LeaderEpochs> change) {
         synchronized (viewLock) {
             epochs = change.apply(epochs);
@@ -357,7 +348,19 @@ public final class LogState {
         return flushedOffset;
     }
 
+    public LowerBounds bounds() {
+        return bounds;
+    }
+
+    public void useBounds(LowerBounds kept) {
+        bounds = kept;
+    }
+
     void setFlushedOffset(long flushedOffset) {
+        if (flushedOffset > this.flushedOffset) {
+            // First, so that no flush returns without it.
+            bounds.raise(LowerBounds.Bound.FLUSHED_OFFSET, flushedOffset);
+        }
         this.flushedOffset = flushedOffset;
         signal.published();
     }

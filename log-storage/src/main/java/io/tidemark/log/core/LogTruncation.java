@@ -3,6 +3,7 @@ package io.tidemark.log.core;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.LeaderEpochs;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.checkpoint.TruncationMarker;
@@ -74,7 +75,7 @@ public final class LogTruncation {
     }
 
     /** The new end is that of the last batch kept, because a gap between segments would indicate a lost file. */
-    private static int positionOf(Segment segment, long offset, long[] newEnd) throws IOException {
+    private int positionOf(Segment segment, long offset, long[] newEnd) throws IOException {
         final MappedFile mapping = segment.acquire();
         if (mapping == null) {
             throw new IOException("segment is retired: file=" + segment.path());
@@ -82,7 +83,7 @@ public final class LogTruncation {
         try {
             final int size = segment.size();
             final DirectBuffer buffer = mapping.buffer();
-            final int position = segment.positionOf(buffer, offset, size);
+            final int position = new CheckedWalk(state).seek(segment, buffer, offset, size);
             final long entry = segment.entryAtPosition(buffer, Math.max(0, position - 1), size);
             int at = entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);
             while (at < position) {
@@ -166,6 +167,7 @@ public final class LogTruncation {
         final long start = kept == 0 ? newEnd : view.startOffset();
         if (kept == 0) {
             // The log is empty and its only file is durable.
+            state.bounds().raiseDurably(Bound.LOG_START, newEnd);
             state.setFlushedOffset(newEnd);
         }
         state.replaceView(new LogView(segments, view.generation() + 1, start, newEnd));
@@ -183,6 +185,9 @@ public final class LogTruncation {
         state.setTruncations(before + 1);
         state.setFlushedOffset(Math.min(flushed, durable));
         try {
+            state.bounds().lower(Bound.POSITIONS_SUM, 0);
+            state.bounds().lower(Bound.FLUSHED_OFFSET, durable);
+            state.bounds().lower(Bound.LOG_START, newEnd);
             state.resetCleanerCheckpointAbove(durable);
             state.callbacks().lowerRecoveryPoint(state.partition(), durable);
             state.callbacks().lowerHighWatermark(state.partition(), newEnd);

@@ -6,6 +6,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
@@ -44,6 +45,7 @@ public final class StoredSettings {
     private @Nullable Map<String, String> values;
 
     private boolean isUnwritten;
+    private long generation;
     private volatile long retryAtMs = Long.MAX_VALUE;
 
     StoredSettings(Log log, LogState state) {
@@ -65,8 +67,9 @@ public final class StoredSettings {
     public void open(boolean mayDefer) throws IOException {
         synchronized (state.flushLock()) {
             final LogConfig given = state.config();
-            final boolean hasFile = has(SettingsFile.FILE_NAME);
-            final Map<String, String> stored = SettingsFile.read(state.files().fileSystem(), directory());
+            generation = state.bounds().get(Bound.SETTINGS_GENERATION);
+            final boolean hasFile = generation > 0 || has(SettingsFile.FILE_NAME);
+            final Map<String, String> stored = readCurrent();
             final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
             final Map<String, String> next = merged(base, given);
             apply(given, next);
@@ -88,9 +91,21 @@ public final class StoredSettings {
         }
     }
 
+    /** Returns null if the file is missing, corrupt or an older copy. */
+    private @Nullable Map<String, String> readCurrent() throws IOException {
+        final Map<String, String> stored = SettingsFile.read(state.files().fileSystem(), directory());
+        final long found = stored == null ? 0 : SettingsFile.takeGeneration(stored);
+        if (found < generation) {
+            return null;
+        }
+        generation = found;
+        state.bounds().raise(Bound.SETTINGS_GENERATION, found);
+        return stored;
+    }
+
     private Map<String, String> corrupt() {
         warn(
-                "the stored settings of the log are corrupt",
+                "the stored settings of the log are corrupt, missing or an older copy",
                 ", file=" + SettingsFile.FILE_NAME + "; retention is unlimited until you set it again");
         return KEEP_ALL;
     }
@@ -207,7 +222,8 @@ public final class StoredSettings {
         try {
             // The topic id first: a directory without it is not opened again.
             state.directorySync().sync();
-            SettingsFile.write(state.files().fileSystem(), directory(), current);
+            SettingsFile.write(state.files().fileSystem(), directory(), current, ++generation);
+            state.bounds().raise(Bound.SETTINGS_GENERATION, generation);
             isUnwritten = false;
             retryAtMs = Long.MAX_VALUE;
         } catch (final NoSpaceException | NoDescriptorException e) {

@@ -2,8 +2,9 @@ package io.tidemark.log.format;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The batch that salvage stores in place of offsets whose records were lost. It has no records, like those that
@@ -26,19 +27,20 @@ public final class LostBatch {
     /** Encodes the batch for the offsets from {@code baseOffset} up to {@code endOffset}, exclusive. */
     public static byte[] encode(long baseOffset, long endOffset, int leaderEpoch) {
         final byte[] bytes = new byte[BatchDescriptor.HEADER_LENGTH];
-        final UnsafeBuffer batch = new UnsafeBuffer(bytes);
-        batch.putLong(BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
-        batch.putInt(BatchDescriptor.LENGTH, bytes.length - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
-        batch.putInt(BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
-        batch.putByte(BatchDescriptor.MAGIC, BatchDescriptor.MAGIC_VALUE);
-        batch.putInt(BatchDescriptor.LAST_OFFSET_DELTA, Math.toIntExact(endOffset - 1 - baseOffset), BIG_ENDIAN);
-        batch.putLong(BatchDescriptor.BASE_TIMESTAMP, BatchDescriptor.NO_TIMESTAMP, BIG_ENDIAN);
-        batch.putLong(BatchDescriptor.MAX_TIMESTAMP, BatchDescriptor.NO_TIMESTAMP, BIG_ENDIAN);
-        batch.putLong(BatchDescriptor.PRODUCER_ID, -1, BIG_ENDIAN);
-        batch.putShort(BatchDescriptor.PRODUCER_EPOCH, (short) -1, BIG_ENDIAN);
-        batch.putInt(BatchDescriptor.BASE_SEQUENCE, MARK, BIG_ENDIAN);
-        final int from = BatchDescriptor.ATTRIBUTES;
-        batch.putInt(BatchDescriptor.CRC, new BatchChecksum().sum(batch, from, bytes.length - from), BIG_ENDIAN);
+        final ByteBuffer batch = ByteBuffer.wrap(bytes)
+                .putLong(BatchDescriptor.BASE_OFFSET, baseOffset)
+                .putInt(BatchDescriptor.LENGTH, bytes.length - BatchDescriptor.LENGTH_OVERHEAD)
+                .putInt(BatchDescriptor.LEADER_EPOCH, leaderEpoch)
+                .put(BatchDescriptor.MAGIC, BatchDescriptor.MAGIC_VALUE)
+                .putInt(BatchDescriptor.LAST_OFFSET_DELTA, Math.toIntExact(endOffset - 1 - baseOffset))
+                .putLong(BatchDescriptor.BASE_TIMESTAMP, BatchDescriptor.NO_TIMESTAMP)
+                .putLong(BatchDescriptor.MAX_TIMESTAMP, BatchDescriptor.NO_TIMESTAMP)
+                .putLong(BatchDescriptor.PRODUCER_ID, -1)
+                .putShort(BatchDescriptor.PRODUCER_EPOCH, (short) -1)
+                .putInt(BatchDescriptor.BASE_SEQUENCE, MARK);
+        final CRC32C crc = new CRC32C();
+        crc.update(bytes, BatchDescriptor.ATTRIBUTES, bytes.length - BatchDescriptor.ATTRIBUTES);
+        batch.putInt(BatchDescriptor.CRC, (int) crc.getValue());
         return bytes;
     }
 }

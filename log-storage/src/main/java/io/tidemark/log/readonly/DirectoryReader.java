@@ -64,14 +64,15 @@ public final class DirectoryReader {
     public long endOffset() {
         return confirmed(listing -> {
             final long start = files.startOffset(listing);
+            // First, because a writer that flushes often would otherwise always be ahead.
+            final long flushed = files.recoveryPoint();
             final SegmentReader.Result last = readLast(listing.bases());
             final long end = Math.max(last.endOffset(), start);
-            final long flushed = files.recoveryPoint();
             return end < flushed || last.isCorrupt() ? lost(last, end, flushed) : Outcome.of(end);
         });
     }
 
-    /** Returns the offset up to which the writer has checkpointed its flushes. */
+    /** Returns the offset up to which the writer has recorded its flushes. */
     public long flushedOffset() {
         try {
             return files.recoveryPoint();

@@ -5,6 +5,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.SealedOffsets;
@@ -171,6 +172,7 @@ final class LogFiles {
 
     long recoveryPoint() throws IOException {
         final Map<TopicPartition, Long> offsets = recoveryPoints.read();
-        return offsets == null ? 0 : offsets.getOrDefault(partition, 0L);
+        final long bound = LowerBounds.read(fileSystem, directory).get(LowerBounds.Bound.FLUSHED_OFFSET);
+        return Math.max(bound, offsets == null ? 0 : offsets.getOrDefault(partition, 0L));
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.log.recovery;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.DeferredFileCleanup;
@@ -9,25 +10,38 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Removes deleted, temporary and orphaned segment files left by a crash. Unknown and leased files are kept. */
-final class DirectoryCleanup {
+public final class DirectoryCleanup {
     /** Suffixes of the files that belong to a segment beside the batches. */
-    static final List<String> DERIVED = List.of(
+    public static final List<String> DERIVED = List.of(
             SegmentFileName.INDEX, SegmentFileName.TIME_INDEX, SegmentFileName.SUMMARY, SegmentFileName.TRUNCATED);
+
+    /** Suffix of the copy of a segment that salvage is about to put in its place. */
+    public static final String SALVAGED = ".salvaged";
 
     private final SegmentDirectory logDir;
     private final DeferredFileCleanup cleanup;
+    private final List<Path> leftOvers = new ArrayList<>();
 
-    DirectoryCleanup(SegmentDirectory logDir, DeferredFileCleanup cleanup) {
+    public DirectoryCleanup(SegmentDirectory logDir, DeferredFileCleanup cleanup) {
         this.logDir = logDir;
         this.cleanup = cleanup;
     }
 
-    List<Path> segmentFiles() throws IOException {
+    /**
+     * Completes interrupted work, and returns the segment files in order.
+     *
+     * @param corruptMerges receives the markers of merges that cannot be completed; if null, such a merge throws
+     */
+    public List<Path> segmentFiles(@Nullable List<Path> corruptMerges) throws IOException {
         final FileSystem fileSystem = logDir.fileSystem();
         final List<Path> logs = new ArrayList<>();
-        final List<Path> entries = fileSystem.list(logDir.directory());
+        List<Path> entries = fileSystem.list(logDir.directory());
+        if (completeSalvage(entries)) {
+            entries = fileSystem.list(logDir.directory());
+        }
         for (final Path path : entries) {
             final String name = path.getFileName().toString();
             if (fileSystem.isDirectory(path)) {
@@ -35,17 +49,53 @@ final class DirectoryCleanup {
             }
             if (SegmentFileName.baseOffset(name, SegmentFileName.LOG) >= 0) {
                 logs.add(path);
-            } else if (isLeftOver(name) && !cleanup.isPending(path)) {
-                deleteLeftOver(path);
+            } else if (isLeftOver(name)) {
+                leftOvers.add(path);
             }
         }
         for (final Path path : entries) {
             final long merged = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.MERGE);
             if (merged >= 0) {
-                MergeMarker.recover(logDir, merged, logs);
+                try {
+                    MergeMarker.recover(logDir, merged, logs);
+                } catch (final CorruptLogException e) {
+                    if (corruptMerges == null) {
+                        throw e;
+                    }
+                    corruptMerges.add(path);
+                }
             }
         }
         return logs;
+    }
+
+    /** A salvaged copy is complete once the original has been renamed. */
+    private boolean completeSalvage(List<Path> entries) throws IOException {
+        boolean isFound = false;
+        for (final Path copy : entries) {
+            final long base = SegmentFileName.baseOffset(copy.getFileName().toString(), SALVAGED);
+            if (base >= 0) {
+                final Path segment = logDir.path(base, SegmentFileName.LOG);
+                if (logDir.fileSystem().exists(segment)) {
+                    logDir.fileSystem().delete(copy);
+                } else {
+                    logDir.fileSystem().rename(copy, segment);
+                }
+                logDir.fileSystem().syncDirectory(logDir.directory());
+                isFound = true;
+            }
+        }
+        return isFound;
+    }
+
+    /** Deletes what {@link #segmentFiles} found beside the segments. */
+    void deleteLeftOvers() throws IOException {
+        for (final Path path : leftOvers) {
+            if (!cleanup.isPending(path)) {
+                deleteLeftOver(path);
+            }
+        }
+        leftOvers.clear();
     }
 
     private void deleteLeftOver(Path path) throws IOException {

@@ -22,6 +22,8 @@ final class FoundSegment {
     final Path path;
     /** Bytes of it that belong to the log, as far as known. */
     int size;
+    /** Bytes of it that passed the checks of a scan. */
+    int validSize;
     /** Where the part begins that is not known to be durable, as far as the batches were checked. */
     int doubtFrom;
     /** Its index; null when it was not loaded and not built. */

@@ -1,25 +1,20 @@
 package io.tidemark.log.recovery;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
 import io.tidemark.log.RecoveryReport;
 import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.TruncationMarker;
-import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.DeferredFileCleanup;
-import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
-import io.tidemark.log.segment.PooledBuffer;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentDirectory;
-import io.tidemark.log.segment.UnsupportedBatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,55 +22,46 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recovers a log directory. After a clean shutdown only the headers after the last index entry are read. Otherwise the
- * segments from the recovery point on are checked for offset order, epoch order and checksums; the log is truncated and
- * flushed after the last valid batch, and later segments are removed from last to first. Corruption below the recovery
- * point and unsupported batches with a valid checksum are reported, never truncated. Single use, one thread.
+ * Recovers a log directory. After a clean shutdown only the headers after the last index entry are read. Otherwise a
+ * {@link TailScan} finds the end; the log is truncated and flushed there, and later segments are removed from last to
+ * first. No segment changes before all checks have passed. Single use, one thread.
  */
 public final class LogRecovery {
     private final SegmentDirectory logDir;
     private final FileSystem fileSystem;
     private final DeferredFileCleanup cleanup;
+    private final DirectoryCleanup files;
+    private final LogEvidence evidence;
     private final LastStop lastStop;
     private final long recoveryPoint;
-    private final boolean isImported;
+    private final long startOffset;
     private final EpochHistory history;
     private final List<FoundSegment> found = new ArrayList<>();
-    private LeaderEpochs scannedEpochs = LeaderEpochs.EMPTY;
     private @Nullable LogView begun;
-    private long startOffset;
-    private long expectedOffset;
-    private int lastEpoch = Log.NO_EPOCH;
-    private long scannedBytes;
-    private long cutBytes;
-    private int droppedSegments;
+    private long endOffset;
 
-    public LogRecovery(
-            SegmentDirectory logDir,
-            DeferredFileCleanup cleanup,
-            LastStop lastStop,
-            long recoveryPoint,
-            boolean isImported) {
-        this.isImported = isImported;
+    public LogRecovery(SegmentDirectory logDir, DeferredFileCleanup cleanup, LogEvidence evidence) {
         this.logDir = logDir;
         this.fileSystem = logDir.fileSystem();
         this.cleanup = cleanup;
-        this.lastStop = lastStop;
-        this.recoveryPoint = recoveryPoint;
+        this.files = new DirectoryCleanup(logDir, cleanup);
+        this.evidence = evidence;
+        this.lastStop = evidence.lastStop();
+        this.recoveryPoint = evidence.recoveryPoint();
+        this.startOffset = evidence.logStart();
         this.history = new EpochHistory(logDir);
     }
 
     /**
      * Opens the log.
      *
-     * @param closedSizeBytes bytes that it had when it was closed, 0 if unknown
-     * @throws CorruptLogException if there is corruption below the recovery point, or bytes are missing
+     * @throws CorruptLogException if it has more than a torn tail, or is the only copy and lacks flushed records
      */
-    public RecoveredLog open(long logStartOffset, long closedSizeBytes) throws IOException {
-        startOffset = logStartOffset;
+    public RecoveredLog open() throws IOException {
         boolean isOpen = false;
         try {
-            final RecoveredLog log = openFound(closedSizeBytes);
+            final RecoveredLog log = openFound();
+            files.deleteLeftOvers();
             isOpen = true;
             return log;
         } finally {
@@ -86,52 +72,77 @@ public final class LogRecovery {
         }
     }
 
-    private RecoveredLog openFound(long closedSizeBytes) throws IOException {
+    private RecoveredLog openFound() throws IOException {
         findSegments();
         final long sizeBytes = found.stream().mapToLong(segment -> segment.size).sum();
-        if (sizeBytes < closedSizeBytes) {
-            throw MissingMarker.reject(fileSystem, logDir.directory(), sizeBytes, closedSizeBytes);
+        if (sizeBytes < evidence.closedSizeBytes()) {
+            throw evidence.isOnlyCopy()
+                    ? new CorruptLogException(
+                            MissingMarker.describe(logDir.directory(), sizeBytes, evidence.closedSizeBytes()))
+                    : MissingMarker.reject(fileSystem, logDir.directory(), sizeBytes, evidence.closedSizeBytes());
         }
         if (found.isEmpty()) {
             return openEmpty();
+        }
+        if (evidence.lacksStart(found.get(0).baseOffset)) {
+            throw missing(startOffset, found.get(0).baseOffset);
         }
         final RecoveredLog log = lastStop == LastStop.CLEAN ? openCleanly() : null;
         return log != null ? log : recover();
     }
 
     private RecoveredLog openEmpty() throws IOException {
+        final RecoveryReport report = reportOfEnd(startOffset);
+        files.deleteLeftOvers();
         final Segment segment = Segment.empty(logDir, startOffset);
         fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
         final LogView view = new LogView(new Segment[] {segment}, 0, startOffset, startOffset);
-        return new RecoveredLog(view, LeaderEpochs.EMPTY, true, startOffset, reportOfEnd(startOffset));
+        return new RecoveredLog(view, LeaderEpochs.EMPTY, true, startOffset, report);
     }
 
     /** Builds the report for a log that was not scanned. */
-    private RecoveryReport reportOfEnd(long endOffset) {
-        final long lost = lostOffsets(endOffset);
+    private RecoveryReport reportOfEnd(long end) {
+        final long lost = lostOffsets(end);
         return lost == 0 ? RecoveryReport.NOTHING : new RecoveryReport(false, 0, 0, 0, lost);
     }
 
-    /** Counts missing offsets between the log start and the recovery point, which a crash cannot explain. */
-    private long lostOffsets(long endOffset) {
-        return Math.max(0, recoveryPoint - Math.max(startOffset, endOffset));
+    /** Counts the flushed offsets behind the end, which a crash cannot explain. Throws if no replica has them. */
+    private long lostOffsets(long end) {
+        final long from = Math.max(startOffset, end);
+        final long lost = Math.max(0, evidence.flushedOffset() - from);
+        if (lost > 0 && evidence.isOnlyCopy()) {
+            throw missing(from, evidence.flushedOffset());
+        }
+        return lost;
+    }
+
+    private CorruptLogException missing(long fromOffset, long nextOffset) {
+        return new CorruptLogException("flushed records are missing: directory=" + logDir.directory() + ", fromOffset="
+                + fromOffset + ", nextOffset=" + nextOffset);
     }
 
     private void findSegments() throws IOException {
-        for (final Path log : new DirectoryCleanup(logDir, cleanup).segmentFiles()) {
-            final FoundSegment segment = new FoundSegment(logDir, log);
-            final TruncationMarker mark = TruncationMarker.read(fileSystem, segment.markPath());
-            final long size = fileSystem.sizeOf(log);
+        for (final Path log : files.segmentFiles(null)) {
+            found.add(new FoundSegment(logDir, log));
+        }
+        for (int i = 0; i < found.size(); i++) {
+            final FoundSegment segment = found.get(i);
+            final long size = fileSystem.sizeOf(segment.path);
             if (size > Integer.MAX_VALUE) {
-                throw new CorruptLogException("segment file is larger than any segment: file=" + log + ", sizeBytes="
-                        + size + "; restore the file or fetch the log from another replica");
+                throw new CorruptLogException(
+                        "segment file is larger than any segment: file=" + segment.path + ", sizeBytes=" + size);
             }
             segment.size = (int) size;
+            final TruncationMarker mark = TruncationMarker.read(fileSystem, segment.markPath());
             if (mark != null) {
+                final long nextBase = i + 1 < found.size() ? found.get(i + 1).baseOffset : Long.MAX_VALUE;
+                if (evidence.isStale(mark, size, nextBase)) {
+                    throw new CorruptLogException("truncation marker would remove flushed records: file="
+                            + segment.markPath() + ", endOffset=" + mark.endOffset());
+                }
                 segment.size = (int) Math.min(size, mark.sizeBytes());
                 segment.cut(cleanup, segment.size, mark.endOffset());
             }
-            found.add(segment);
         }
     }
 
@@ -139,41 +150,47 @@ public final class LogRecovery {
     private @Nullable RecoveredLog openCleanly() throws IOException {
         final FoundSegment last = found.get(found.size() - 1);
         last.load();
-        if (!findEnd(last)) {
+        if (!findEnd(last, last.lastEntry())) {
             // A bad index entry does not imply that the batches are corrupt.
-            last.rebuild();
-            if (!findEnd(last)) {
+            if (!findEnd(last, OffsetIndex.NO_ENTRY)) {
                 return null;
             }
+            last.rebuild();
         }
+        final RecoveryReport report = reportOfEnd(endOffset);
         final LogView view = view(true);
         final LeaderEpochs stored = history.load();
         if (stored != null) {
             final LeaderEpochs epochs = stored.truncatedTo(view.endOffset()).startingAt(view.startOffset());
             if (history.matchesLog(view, epochs)) {
-                final boolean isStored = epochs.count() == stored.count();
-                return new RecoveredLog(view, epochs, isStored, view.endOffset(), reportOfEnd(view.endOffset()));
+                return new RecoveredLog(view, epochs, epochs.count() == stored.count(), view.endOffset(), report);
             }
         }
-        return new RecoveredLog(view, history.rebuild(view), false, view.endOffset(), reportOfEnd(view.endOffset()));
+        return new RecoveredLog(view, history.rebuild(view), false, view.endOffset(), report);
     }
 
-    /** Scans from the last index entry, and returns whether valid batches reach the segment end. */
-    private boolean findEnd(FoundSegment last) throws IOException {
-        expectedOffset = last.baseOffset;
+    /** Scans from an index entry, and returns whether batches with plausible offsets reach the segment end. */
+    private boolean findEnd(FoundSegment last, long entry) throws IOException {
+        endOffset = last.baseOffset;
         try (FileHandle file = fileSystem.open(last.path, OpenMode.READ)) {
-            final long entry = last.lastEntry();
             final int from = entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);
             final BatchScanner scanner = new BatchScanner(file, from, last.size, false);
             boolean first = entry != OffsetIndex.NO_ENTRY;
+            boolean hasGap = false;
             while (scanner.next()) {
-                if (first && scanner.lastOffset() - last.baseOffset != OffsetIndex.relativeOffset(entry)) {
+                if (first
+                        ? scanner.lastOffset() - last.baseOffset != OffsetIndex.relativeOffset(entry)
+                        : scanner.baseOffset() < endOffset) {
                     return false;
                 }
+                hasGap |= !first && scanner.baseOffset() > endOffset;
                 first = false;
-                expectedOffset = scanner.lastOffset() + 1;
+                endOffset = scanner.lastOffset() + 1;
             }
-            return scanner.position() == last.size;
+            // The recovery point is the end of a closed log. Only the last batch's checksum covers its offset count.
+            final boolean isConfirmed = endOffset == evidence.flushedOffset()
+                    || (!hasGap && (evidence.flushedOffset() == 0 || last.size == 0));
+            return scanner.position() == last.size && isConfirmed;
         }
     }
 
@@ -187,8 +204,8 @@ public final class LogRecovery {
                 segments[i].doubt(each.doubtFrom, each.size);
             }
         }
-        final long start = Math.max(segments[0].baseOffset(), Math.min(startOffset, expectedOffset));
-        final LogView view = new LogView(segments, 0, start, expectedOffset);
+        final long start = Math.max(segments[0].baseOffset(), Math.min(startOffset, endOffset));
+        final LogView view = new LogView(segments, 0, start, endOffset);
         begun = view;
         return view;
     }
@@ -201,27 +218,67 @@ public final class LogRecovery {
             first++;
         }
         final long scanStart = found.get(first).baseOffset;
-        expectedOffset = scanStart;
-        for (int i = first; i < found.size(); i++) {
-            if (!scan(i)) {
-                drop(i + 1);
+        final TailScan scan = new TailScan(logDir, evidence, found);
+        final int last = scan.run(first);
+        final FoundSegment end = found.get(last);
+        // An empty last segment shows that the log had reached its base offset.
+        final long lost = lostOffsets(Math.max(scan.batchesEnd(), end.baseOffset));
+        endOffset = scan.batchesEnd();
+        if (evidence.isOnlyCopy()) {
+            probeUnscanned(first);
+        }
+        files.deleteLeftOvers();
+        if (evidence.isOnlyCopy()) {
+            CutBytes.keep(logDir, found.subList(last, found.size()), end.validSize, endOffset);
+        }
+        final int count = found.size();
+        long cutBytes = 0;
+        for (int i = first; i <= last; i++) {
+            final FoundSegment segment = found.get(i);
+            if (segment.validSize < segment.size) {
+                cutBytes += segment.size - (long) segment.validSize;
+                segment.size = segment.validSize;
+                segment.cut(cleanup, segment.size, i < last ? found.get(i + 1).baseOffset : endOffset);
             }
         }
-        // An empty last segment shows that the log had reached its base offset.
-        final long lost = lostOffsets(Math.max(expectedOffset, found.get(found.size() - 1).baseOffset));
+        drop(last + 1);
         dropEmptyEnd();
-        expectedOffset = Math.max(expectedOffset, found.get(found.size() - 1).baseOffset);
+        endOffset = Math.max(endOffset, found.get(found.size() - 1).baseOffset);
         fileSystem.syncDirectory(logDir.directory());
         final LogView view = view(false);
-        final LeaderEpochs stored = history.load();
-        final LeaderEpochs epochs = epochsAfterScan(view, stored, scanStart);
-        final RecoveryReport report = new RecoveryReport(true, scannedBytes, cutBytes, droppedSegments, lost);
+        final LeaderEpochs epochs = epochsAfterScan(view, scan.epochs(), scanStart);
+        final RecoveryReport report =
+                new RecoveryReport(true, scan.scannedBytes(), cutBytes, count - found.size(), lost);
         return new RecoveredLog(view, epochs, false, Math.min(recoveryPoint, view.endOffset()), report);
     }
 
+    /** Reads the batches that verify the epochs below the scan, so that corruption there is found before any cut. */
+    private void probeUnscanned(int count) {
+        final long end = found.get(count).baseOffset;
+        final long start = Math.max(found.get(0).baseOffset, startOffset);
+        if (start >= end) {
+            return;
+        }
+        final Segment[] segments = new Segment[count];
+        for (int i = 0; i < count; i++) {
+            segments[i] = new Segment(logDir, found.get(i).baseOffset, found.get(i).size, null, null, true);
+        }
+        final LogView view = new LogView(segments, 0, start, end);
+        try {
+            final LeaderEpochs stored = history.load();
+            history.matchesLog(
+                    view,
+                    stored == null
+                            ? LeaderEpochs.EMPTY
+                            : stored.truncatedTo(end).startingAt(start));
+        } finally {
+            view.retire();
+        }
+    }
+
     /** Merges the stored epochs of the unscanned part with those found by the scan. */
-    private LeaderEpochs epochsAfterScan(LogView view, @Nullable LeaderEpochs stored, long scanStart)
-            throws IOException {
+    private LeaderEpochs epochsAfterScan(LogView view, LeaderEpochs scannedEpochs, long scanStart) throws IOException {
+        final LeaderEpochs stored = history.load();
         LeaderEpochs epochs = stored == null ? LeaderEpochs.EMPTY : stored.truncatedTo(scanStart);
         for (int i = 0; i < scannedEpochs.count(); i++) {
             epochs = epochs.with(scannedEpochs.epoch(i), scannedEpochs.startOffset(i));
@@ -230,130 +287,11 @@ public final class LogRecovery {
         return history.matchesLog(view, epochs) ? epochs : history.rebuild(view);
     }
 
-    /** Checks one segment. Returns false if all later segments must be removed. */
-    private boolean scan(int number) throws IOException {
-        final FoundSegment segment = found.get(number);
-        final boolean isLast = number == found.size() - 1;
-        final long nextBase = isLast ? Long.MAX_VALUE : found.get(number + 1).baseOffset;
-        final IndexBuilder builder = new IndexBuilder(logDir, segment.baseOffset);
-        segment.index = builder.index();
-        segment.times = builder.times();
-        try (FileHandle file = fileSystem.open(segment.path, OpenMode.READ);
-                PooledBuffer window = PooledBuffer.acquire()) {
-            final BatchScanner scanner = new BatchScanner(file, 0, segment.size, true, window.bytes());
-            String problem = null;
-            while (problem == null && scanner.next()) {
-                if (scanner.baseOffset() >= nextBase) {
-                    // Leftover bytes from the truncation that started the next segment.
-                    cut(segment, (int) scanner.position());
-                    return true;
-                }
-                problem = orderProblem(scanner, nextBase);
-                if (problem == null) {
-                    builder.add(
-                            scanner.lastOffset(),
-                            (int) scanner.position(),
-                            scanner.sizeInBytes(),
-                            scanner.maxTimestamp());
-                    scannedEpochs = scannedEpochs.with(scanner.leaderEpoch(), scanner.baseOffset());
-                    lastEpoch = scanner.leaderEpoch();
-                    expectedOffset = scanner.lastOffset() + 1;
-                    if (expectedOffset <= recoveryPoint) {
-                        segment.doubtFrom = (int) scanner.position() + scanner.sizeInBytes();
-                    }
-                    scannedBytes += scanner.sizeInBytes();
-                }
-            }
-            final int end = (int) scanner.position();
-            if (problem == null && scanner.defect() == BatchDefect.NONE) {
-                return !isHole(nextBase);
-            }
-            final UnsupportedBatch unsupported = isImported && problem != null
-                    ? new UnsupportedBatch(segment.path, end, problem, false)
-                    : UnsupportedBatch.at(file, segment.path, end, segment.size);
-            if (unsupported == null || !unsupported.isChecksummed()) {
-                rejectCorruption(number, scanner, problem);
-            }
-            if (unsupported != null) {
-                throw unsupported.toException();
-            }
-            cut(segment, end);
-            return false;
-        } finally {
-            builder.finish();
-        }
-    }
-
-    private @Nullable String orderProblem(BatchScanner scanner, long nextBase) {
-        if (scanner.baseOffset() < expectedOffset) {
-            return "field=baseOffset is below the end of the previous batch, stored=" + scanner.baseOffset();
-        }
-        if (scanner.lastOffset() >= nextBase) {
-            return "field=baseOffset lets the batch reach into the next segment, stored=" + scanner.baseOffset()
-                    + ", lastOffset=" + scanner.lastOffset() + ", nextSegment=" + nextBase;
-        }
-        return scanner.leaderEpoch() < lastEpoch
-                ? "field=leaderEpoch is below that of the previous batch, stored=" + scanner.leaderEpoch() + ", before="
-                        + lastEpoch
-                : null;
-    }
-
-    /** Whether a whole segment may have been lost before the next one. Offsets may have gaps otherwise. */
-    private boolean isHole(long nextBase) {
-        return lastStop == LastStop.MACHINE_ENDED
-                && !isImported
-                && nextBase != Long.MAX_VALUE
-                && nextBase > expectedOffset
-                && nextBase > recoveryPoint;
-    }
-
-    private void rejectCorruption(int number, BatchScanner scanner, @Nullable String problem) throws IOException {
-        final FoundSegment segment = found.get(number);
-        final boolean isLast = number == found.size() - 1;
-        final boolean isForced = expectedOffset < recoveryPoint;
-        // A process crash can tear only the last write, because the page cache keeps earlier ones.
-        final boolean isKept = (isImported || lastStop == LastStop.PROCESS_ENDED) && isFollowed(number);
-        final long position = scanner.position();
-        final String what = problem != null ? problem : scanner.problem();
-        if (!isForced && (!isKept || (!isImported && scanner.isZeroFrom(position)))) {
-            return;
-        }
-        // A recovery point that is ahead of a log with a clean end is a wrong recovery point (ST-05), not corruption.
-        if (!isLast || !scanner.isZeroFrom(position)) {
-            throw new CorruptLogException(
-                    (isForced ? "corruption below the recovery point" : "corruption followed by other records")
-                            + ": file=" + segment.path + ", position="
-                            + position + ", offset=" + expectedOffset + ", recoveryPoint=" + recoveryPoint
-                            + ", problem=" + what
-                            + "; nothing was truncated; fetch the log from another replica");
-        }
-    }
-
-    /** Whether anything was stored in a later segment. */
-    private boolean isFollowed(int number) throws IOException {
-        for (int i = number + 1; i < found.size(); i++) {
-            final FoundSegment later = found.get(i);
-            try (FileHandle file = fileSystem.open(later.path, OpenMode.READ)) {
-                if (!new BatchScanner(file, 0, later.size, false).isZeroFrom(0)) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
-    private void cut(FoundSegment segment, int size) throws IOException {
-        cutBytes += segment.size - (long) size;
-        segment.size = size;
-        segment.cut(cleanup, size, expectedOffset);
-    }
-
     private void drop(int from) throws IOException {
         while (found.size() > from) {
             final FoundSegment last = found.remove(found.size() - 1);
             last.delete();
             fileSystem.syncDirectory(logDir.directory());
-            droppedSegments++;
         }
     }
 
@@ -361,7 +299,9 @@ public final class LogRecovery {
     private void dropEmptyEnd() throws IOException {
         while (found.size() > 1) {
             final FoundSegment last = found.get(found.size() - 1);
-            if (last.size > 0 || last.baseOffset <= expectedOffset) {
+            // Dropping a segment that flushed records had reached would let their offsets be reused.
+            final boolean wasReached = evidence.isOnlyCopy() && last.baseOffset <= evidence.flushedOffset();
+            if (last.size > 0 || last.baseOffset <= endOffset || wasReached) {
                 return;
             }
             drop(found.size() - 1);

@@ -82,6 +82,6 @@ public record MergeMarker(long baseOffset, long endOffset) {
 
     private static CorruptLogException corrupt(Path file, String problem) {
         return new CorruptLogException("interrupted compaction cannot be completed: file=" + file + ", problem="
-                + problem + "; no segment was deleted; restore the file or fetch the log from another replica");
+                + problem + "; no segment was deleted");
     }
 }

@@ -162,6 +162,20 @@ public final class BatchScanner {
         return BatchDescriptor.lastOffset(header, headerAt);
     }
 
+    /** Returns the base offset stored behind the current batch, unchecked, or 0 if the file ends before it. */
+    public long nextBaseOffset() throws IOException {
+        final long at = position + size;
+        if (at + Long.BYTES > limit) {
+            return 0;
+        }
+        if (at >= windowStart && at + Long.BYTES <= windowStart + windowLength) {
+            return windowBuffer.getLong((int) (at - windowStart), BIG_ENDIAN);
+        }
+        final ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
+        file.read(bytes, at);
+        return bytes.getLong(0);
+    }
+
     public long maxTimestamp() {
         return BatchDescriptor.maxTimestamp(header, headerAt);
     }

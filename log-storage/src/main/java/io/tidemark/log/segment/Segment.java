@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class Segment {
     /** Ends the message for corrupt bytes. */
     public static final String ADVICE =
-            "; repair a standalone log with Log.salvage or 'tidemark log salvage'; a broker fetches its replica again";
+            "; restore the file, or repair the only copy of a log with 'tidemark log salvage' or Log.salvage";
 
     private static final VarHandle SIZE;
 

@@ -3,6 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.RecoveredMarker;
 import io.tidemark.log.checkpoint.SmallFile;
@@ -55,12 +56,9 @@ final class DirectoryLayout {
 
     /** Rejects a partition directory whose records would be hidden or deleted by opening it. */
     void requireSupported(Path log) throws IOException {
-        if (has(fileSystem, log, ".log.swap")) {
-            throw new UnsupportedFormatException("Kafka stopped during compaction and left a .log.swap file: directory="
-                    + log + "; start and stop Kafka once to complete the compaction");
-        }
+        requireNoSwap(log);
         // Our own logs can lose their id in a power failure before the first flush, and are then quarantined.
-        if (lacksTopicId(log) && (isFirstUse || hasKafkaIndexes(log))) {
+        if (lacksTopicId(log) && isForeign(log)) {
             throw new UnsupportedFormatException(
                     "log has records but no topic id: file=" + log.resolve(PartitionMetadata.FILE_NAME)
                             + "; write the lines 'version: 0' and 'topic_id: <id>' to that file,"
@@ -68,21 +66,42 @@ final class DirectoryLayout {
         }
     }
 
+    void requireNoSwap(Path log) throws IOException {
+        if (has(fileSystem, log, ".log.swap")) {
+            throw new UnsupportedFormatException("Kafka stopped during compaction and left a .log.swap file: directory="
+                    + log + "; start and stop Kafka once to complete the compaction");
+        }
+    }
+
     /** Gives a topic id to a log that has records but no id. */
     void assignMissingTopicId(Path log, UUID topicId) throws IOException {
         if (lacksTopicId(log)) {
-            final String text = PartitionMetadata.encode(topicId);
-            // Kafka's form keeps the log recognizable as imported if this open fails.
-            SmallFile.replace(
-                    fileSystem,
-                    log.resolve(PartitionMetadata.FILE_NAME),
-                    isFirstUse || hasKafkaIndexes(log) ? text.strip() : text);
+            assignTopicId(log, topicId);
         }
+    }
+
+    void assignTopicId(Path log, UUID topicId) throws IOException {
+        final String text = PartitionMetadata.encode(topicId);
+        final boolean isForeign = isForeign(log);
+        // Kafka's form keeps the log recognizable as imported if this open fails.
+        SmallFile.replace(fileSystem, log.resolve(PartitionMetadata.FILE_NAME), isForeign ? text.strip() : text);
+        if (!isForeign) {
+            ClosedLog.warn("the topic id of the log was missing or corrupt, and was written again: directory=" + log);
+        }
+    }
+
+    private boolean isForeign(Path log) throws IOException {
+        return (isFirstUse || hasKafkaIndexes(log)) && !fileSystem.exists(log.resolve(LowerBounds.FILE_NAME));
+    }
+
+    boolean isUnfinished(Path log) throws IOException {
+        return fileSystem.isDirectory(log) && UnfinishedDirectory.is(fileSystem, log);
     }
 
     /** Whether a log was written elsewhere and has not been opened successfully here. */
     boolean isImported(Path log) throws IOException {
         if (fileSystem.exists(log.resolve(RecoveredMarker.FILE_NAME))
+                || fileSystem.exists(log.resolve(LowerBounds.FILE_NAME))
                 || has(fileSystem, log, SegmentFileName.SUMMARY)) {
             return false;
         }

@@ -3,7 +3,10 @@ package io.tidemark.log.store;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.OnCorruption;
+import io.tidemark.log.SalvageReport;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.StoreState;
@@ -11,18 +14,28 @@ import io.tidemark.log.core.FailureMarker;
 import io.tidemark.log.core.Internals;
 import io.tidemark.log.core.LogState;
 import io.tidemark.log.core.StoreContext;
+import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.recovery.LastStop;
+import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.recovery.SuspectPages;
 import io.tidemark.log.segment.MappingCache;
+import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /** Creates or recovers the logs of a store. Different logs may be loaded concurrently. */
 public final class LogLoader {
+    private static final int LISTED_MAX = 10;
+    private static final String REPLICA_ADVICE =
+            "; fetch the log from another replica, or if none is intact, run 'tidemark log salvage' on its directory";
+
     private final FileSystem fileSystem;
     private final LogDirectories directories;
     private final StoreMetadata storeMetadata;
@@ -49,34 +62,136 @@ public final class LogLoader {
         return topicId;
     }
 
-    public Log open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use) throws IOException {
-        layout.requireSupported(directories.directoryOf(partition));
-        storeMetadata.beginRun();
-        final boolean isNew = !directories.isPresent(partition, topicId);
-        if (isNew) {
-            // First discard the checkpoints of any earlier log with this name.
-            storeMetadata.forget(partition);
-            storeMetadata.offsets().beginAgain(partition);
-            directories.make(partition, topicId);
-        }
+    /** Opens or creates a log. A replica may lack records, because the caller can fetch them from elsewhere. */
+    public Log open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use, boolean isReplica)
+            throws IOException {
+        final boolean isOnlyCopy = !isReplica && !storeMetadata.isBrokers();
         final SegmentDirectory logDir = new SegmentDirectory(
                 fileSystem,
                 directories.directoryOf(partition),
                 cache,
                 config.indexBytes(),
                 config.indexIntervalBytes());
-        final LastStop lastStop =
-                isNew ? LastStop.PROCESS_ENDED : storeMetadata.lastStopOf(partition, logDir.directory());
-        final long recoveryPoint = isNew ? 0 : storeMetadata.offsets().recoveryPoint(partition);
-        final long logStart = storeMetadata.offsets().logStart(partition);
+        layout.requireSupported(logDir.directory());
+        final boolean isNew = isOnlyCopy ? !hasExisted(partition, topicId) : !directories.isPresent(partition, topicId);
+        if (isNew || !isOnlyCopy) {
+            storeMetadata.beginRun();
+        }
+        if (isNew) {
+            // First discard the checkpoints of any earlier log with this name.
+            storeMetadata.forget(partition);
+            storeMetadata.offsets().beginAgain(partition);
+            directories.make(partition, topicId);
+        } else if (!isOnlyCopy || storeMetadata.isMovedIn(partition)) {
+            LowerBounds.remove(fileSystem, logDir.directory());
+        }
         final boolean isImported = !isNew && layout.isImported(logDir.directory());
-        final RecoveredLog recovered = recover(
-                partition,
-                logDir,
-                new LogRecovery(logDir, host.cleanup(), lastStop, recoveryPoint, isImported),
-                logStart);
+        final ClosedLog closed = new ClosedLog(partition, logDir, storeMetadata, isImported, isOnlyCopy);
+        if (isOnlyCopy && !isNew) {
+            prepareOnlyCopy(partition, topicId, closed, config);
+        }
+        LogEvidence evidence = isNew ? LogEvidence.NEW : closed.evidence();
+        RecoveredLog recovered;
+        try {
+            recovered = recover(partition, logDir, evidence);
+        } catch (final CorruptLogException e) {
+            if (!isOnlyCopy) {
+                throw new CorruptLogException(problemOf(e) + REPLICA_ADVICE, e);
+            }
+            repairOrReject(closed, e);
+            evidence = closed.evidence();
+            recovered = recover(partition, logDir, evidence);
+        }
+        return start(partition, topicId, new Recovered(closed, evidence, recovered, logDir, isNew), config, use);
+    }
+
+    /** A log whose segments are ready to be used. */
+    private record Recovered(
+            ClosedLog closed, LogEvidence evidence, RecoveredLog log, SegmentDirectory logDir, boolean isNew) {}
+
+    /** Whether the log has existed under this id, or under one that cannot be read. Then it must not start over. */
+    private boolean hasExisted(TopicPartition partition, UUID topicId) throws IOException {
+        final Path path = directories.directoryOf(partition);
+        final Optional<UUID> stored = directories.topicIdOf(partition);
+        if (stored.isPresent() && !stored.get().equals(topicId)) {
+            ClosedLog.warn("a log is opened with another topic id, so it starts empty and its directory is renamed with"
+                    + " the suffix " + LogRemoval.STRAY + ": directory=" + path + ", stored=" + stored.get()
+                    + ", given=" + topicId);
+        }
+        if (stored.isPresent()) {
+            return stored.get().equals(topicId);
+        }
+        return directories.existing().contains(partition)
+                ? storeMetadata.offsets().recoveryPoint(partition) > 0 || !layout.isUnfinished(path)
+                : storeMetadata.isOrphaned(partition)
+                        || ClosedLog.highestPosition(fileSystem, storeMetadata, partition) > 0;
+    }
+
+    private void prepareOnlyCopy(TopicPartition partition, UUID topicId, ClosedLog closed, LogConfig config)
+            throws IOException {
+        final Path path = directories.directoryOf(partition);
+        if (config.onCorruption() == OnCorruption.SALVAGE) {
+            final Findings findings = new Findings();
+            if (closed.salvage(ClosedLog.Repair.ALL, findings, host.cleanup())) {
+                final SalvageReport report = findings.report(false);
+                ClosedLog.warn("the log was corrupt and has been salvaged: directory=" + path + ", lostOffsets="
+                        + report.lostOffsets() + describe(report) + ", problems=" + firstOf(report.problems())
+                        + ", originals=" + firstOf(report.originals()));
+            }
+        }
+        if (!fileSystem.isDirectory(path)) {
+            final long start = storeMetadata.offsets().logStart(partition);
+            throw new CorruptLogException(
+                    "the directory of the log is missing: directory=" + path + ", fromOffset=" + start + ", nextOffset="
+                            + Math.max(start, closed.evidence().flushedOffset()) + " or more" + advice());
+        }
+        if (directories.topicIdOf(partition).isEmpty()) {
+            layout.assignTopicId(path, topicId);
+        }
+    }
+
+    /** Corruption in deleted records, or beside the records, need not wait for an operator. */
+    private void repairOrReject(ClosedLog closed, CorruptLogException cause) throws IOException {
+        final Findings findings = new Findings();
+        if (!closed.salvage(ClosedLog.Repair.HARMLESS, findings, host.cleanup())) {
+            throw new CorruptLogException(problemOf(cause) + describe(findings.report(true)) + advice(), cause);
+        }
+        ClosedLog.warn("corrupt bytes that hold none of the log's records were removed: "
+                + firstOf(findings.report(true).problems()));
+    }
+
+    private static String problemOf(CorruptLogException error) {
+        return String.valueOf(error.getMessage()).replace(Segment.ADVICE, "");
+    }
+
+    private static String describe(SalvageReport report) {
+        final List<String> ranges = report.lostRanges().stream()
+                .map(range -> range.fromOffset() + " to " + (range.nextValidOffset() - 1))
+                .toList();
+        return ranges.isEmpty() ? "" : "; missing offsets: " + firstOf(ranges);
+    }
+
+    private static String firstOf(List<?> items) {
+        return items.size() <= LISTED_MAX
+                ? items.toString()
+                : items.subList(0, LISTED_MAX) + " and " + (items.size() - LISTED_MAX) + " more";
+    }
+
+    private String advice() {
+        return "; the log is unchanged: restore it from a backup, or keep its intact records with"
+                + " 'tidemark log salvage "
+                + storeMetadata.directory() + "' or Log.salvage";
+    }
+
+    private Log start(TopicPartition partition, UUID topicId, Recovered found, LogConfig config, LogUse use)
+            throws IOException {
+        final RecoveredLog recovered = found.log();
+        final SegmentDirectory logDir = found.logDir();
+        final LastStop lastStop = found.evidence().lastStop();
+        final long logStart = found.evidence().logStart();
         boolean isOpen = false;
         try {
+            storeMetadata.beginRun();
             if (recovered.report().lostOffsets() > 0) {
                 // Record the loss first, because lowering the recovery point erases the evidence.
                 storeMetadata.recordMissing();
@@ -87,7 +202,8 @@ public final class LogLoader {
                 FailureMarker.remove(logDir);
             }
             final LogState state = new LogState(partition, config, logDir, host, recovered, use.retentionLimit());
-            if (isNew) {
+            state.useBounds(found.closed().bounds());
+            if (found.isNew()) {
                 state.directorySync().created();
             } else if (lastStop != LastStop.CLEAN) {
                 state.directorySync().doubted();
@@ -104,9 +220,10 @@ public final class LogLoader {
             // Checkpoints beyond the end describe lost records, not the ones that will replace them.
             storeMetadata.offsets().lowerRecoveryPoint(partition, log.logEndOffset());
             storeMetadata.offsets().lowerHighWatermark(partition, log.logEndOffset());
-            if (isImported) {
+            if (found.evidence().isImported()) {
                 finishImport(log, state, topicId);
             }
+            found.closed().opened(log, found.evidence());
             isOpen = true;
             return log;
         } finally {
@@ -120,19 +237,18 @@ public final class LogLoader {
     private void finishImport(Log log, LogState state, UUID topicId) throws IOException {
         log.flush();
         storeMetadata.offsets().writeRecoveryPoint(log.partition(), log.logEndOffset());
-        if (state.view().segmentCount() > 1) {
+        if (state.view().sizeBytes() > 0) {
             SegmentGaps.allowBelow(fileSystem, state.files().directory(), log.logEndOffset());
         }
         layout.finishImport(state.files().directory(), topicId);
     }
 
-    private RecoveredLog recover(TopicPartition partition, SegmentDirectory logDir, LogRecovery recovery, long logStart)
+    private RecoveredLog recover(TopicPartition partition, SegmentDirectory logDir, LogEvidence evidence)
             throws IOException {
-        final long missing = MissingMarker.sizeBytes(fileSystem, logDir.directory());
         try {
-            final RecoveredLog recovered =
-                    recovery.open(logStart, missing > 0 ? missing : storeMetadata.closedSizeBytes(partition));
-            if (missing > 0) {
+            final RecoveredLog recovered = new LogRecovery(logDir, host.cleanup(), evidence).open();
+            if (evidence.closedSizeBytes() > 0
+                    && fileSystem.exists(logDir.directory().resolve(MissingMarker.FILE_NAME))) {
                 MissingMarker.remove(fileSystem, logDir.directory());
             }
             return recovered;

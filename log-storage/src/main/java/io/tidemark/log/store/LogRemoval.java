@@ -74,22 +74,26 @@ public final class LogRemoval {
     }
 
     /**
-     * Cleans up at startup: resumes deletions, deletes unfinished logs, quarantines logs that lost their topic id, and
-     * drops the checkpoints of missing logs.
+     * Cleans up at startup: resumes deletions, deletes unfinished logs, quarantines replicas that lost their topic id,
+     * and drops the checkpoints of missing logs.
      */
     public synchronized void cleanUpAtStartup() throws IOException {
+        final boolean isBrokers = storeMetadata.isBrokers();
         if (!storeMetadata.wasCleanlyStopped()) {
-            if (storeMetadata.hasOrphanedLog()) {
+            if (isBrokers && storeMetadata.hasOrphanedLog()) {
                 storeMetadata.beginRun();
             }
             for (final TopicPartition partition : directories.existing()) {
-                // A log without a topic id cannot be opened, so it must be handled here.
-                if (!directories.deleteUnfinished(partition) && directories.hasLostTopicId(partition)) {
+                if (!isBrokers && storeMetadata.offsets().recoveryPoint(partition) > 0) {
+                    continue;
+                }
+                // A replica without a topic id cannot be opened, so it must be handled here.
+                if (!directories.deleteUnfinished(partition) && isBrokers && directories.hasLostTopicId(partition)) {
                     directories.moveAside(partition, STRAY);
                 }
             }
         }
-        storeMetadata.offsets().forgetAllBut(directories.existing());
+        storeMetadata.offsets().forgetAllBut(storeMetadata.withOrphaned(directories.existing()));
         for (final Path directory : directories.withEnding(DELETED)) {
             wait(directory, List.of());
         }
@@ -107,6 +111,13 @@ public final class LogRemoval {
     public synchronized boolean remove(TopicPartition partition, UUID topicId, @Nullable Log open, String suffix)
             throws IOException {
         final boolean isPresent = directories.isPresent(partition, topicId);
+        if (open == null
+                && storeMetadata.isOrphaned(partition)
+                && !directories.existing().contains(partition)) {
+            // The caller gives up a log whose directory is gone, so its name may be used again.
+            storeMetadata.beginRun();
+            storeMetadata.forget(partition);
+        }
         if (!isPresent && (open == null || directories.existing().contains(partition))) {
             return false;
         }

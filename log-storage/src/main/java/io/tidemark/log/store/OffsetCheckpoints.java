@@ -2,6 +2,8 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.OffsetCheckpoint;
 import io.tidemark.log.checkpoint.SealedOffsets;
 import io.tidemark.log.checkpoint.StoreState;
@@ -15,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.agrona.concurrent.NanoClock;
@@ -37,6 +40,7 @@ public final class OffsetCheckpoints {
     private final Set<TopicPartition> forgotten = new HashSet<>();
 
     private final boolean areRecoveryPointsLost;
+    private final boolean hasOwnRecoveryPoints;
     /** Whether the files match the in-memory state. */
     private boolean arePointsWritten;
 
@@ -61,20 +65,57 @@ public final class OffsetCheckpoints {
         final Map<TopicPartition, Long> sealed = state.run() == StoreState.NO_RUN ? null : recoveryFiles.read();
         final Map<TopicPartition, Long> points = sealed != null ? sealed : recoveryFiles.readKafkaFile();
         this.areRecoveryPointsLost = points == null;
+        this.hasOwnRecoveryPoints = fileSystem.exists(recoveryFiles.path());
         this.recoveryPoints = points == null ? new HashMap<>() : points;
         this.arePointsWritten = recoveryFiles.areWritten(recoveryPoints);
         this.highWatermarks = highWatermarkFile.read();
-        this.logStarts = readLogStarts(!state.equals(StoreState.NEW));
+        this.logStarts = readLogStarts(fileSystem, !state.equals(StoreState.NEW));
         this.areStartsWritten = logStartFiles.areWritten(logStarts);
         this.lastWriteNs = clock.nanoTime() - intervalNs;
         this.lastNamesNs = lastWriteNs;
     }
 
-    /** Kafka's file alone verifies nothing in a directory that Tidemark used before. */
-    private Map<TopicPartition, Long> readLogStarts(boolean wasOurs) throws IOException {
+    /**
+     * Kafka's file alone verifies nothing in a directory that Tidemark used before. It replaces a sealed file that is
+     * corrupt, and one that is missing or stale where a log's own bounds agree.
+     */
+    private Map<TopicPartition, Long> readLogStarts(FileSystem fileSystem, boolean wasOurs) throws IOException {
         final Map<TopicPartition, Long> sealed = logStartFiles.read();
-        final Map<TopicPartition, Long> starts = sealed != null || wasOurs ? sealed : logStartFiles.readKafkaFile();
-        return starts == null ? new HashMap<>() : starts;
+        final Map<TopicPartition, Long> starts = sealed == null ? new HashMap<>() : sealed;
+        final boolean isCorrupt = sealed == null && fileSystem.exists(logStartFiles.path());
+        final Map<TopicPartition, Long> copy;
+        try {
+            copy = Objects.requireNonNullElse(logStartFiles.readKafkaFile(), Map.of());
+        } catch (final IOException e) {
+            if (sealed == null && !wasOurs) {
+                throw e;
+            }
+            return starts;
+        }
+        if (sealed == null && !wasOurs) {
+            return new HashMap<>(copy);
+        }
+        boolean isRebuilt = isCorrupt;
+        for (final Map.Entry<TopicPartition, Long> entry : copy.entrySet()) {
+            if (entry.getValue() > starts.getOrDefault(entry.getKey(), 0L)) {
+                final LowerBounds bounds = LowerBounds.read(
+                        fileSystem, directory.resolve(entry.getKey().toString()));
+                if (bounds.wasFound() ? bounds.get(Bound.LOG_START) == entry.getValue() : isCorrupt) {
+                    starts.put(entry.getKey(), entry.getValue());
+                    isRebuilt = true;
+                }
+            }
+        }
+        if (isRebuilt) {
+            ClosedLog.warn("the log start checkpoint is corrupt, missing or stale, and is rebuilt from its copy: file="
+                    + logStartFiles.path());
+        }
+        return starts;
+    }
+
+    /** Whether any run has checkpointed recovery points here. */
+    boolean hasOwnRecoveryPoints() {
+        return hasOwnRecoveryPoints;
     }
 
     /** Whether the recovery point checkpoint was lost, so that flushed data cannot be identified. */
@@ -82,9 +123,10 @@ public final class OffsetCheckpoints {
         return areRecoveryPointsLost;
     }
 
-    synchronized List<TopicPartition> withRecords() {
+    /** Returns the logs that have flushed records, or if {@code countsDeleted}, ever had any. */
+    synchronized List<TopicPartition> withRecords(boolean countsDeleted) {
         return recoveryPoints.keySet().stream()
-                .filter(partition -> recoveryPoint(partition) > logStart(partition))
+                .filter(partition -> recoveryPoint(partition) > (countsDeleted ? 0 : logStart(partition)))
                 .toList();
     }
 

@@ -1,9 +1,11 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.JvmFlags;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.OnCorruption;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.core.Internals;
@@ -95,6 +97,10 @@ public final class StandaloneLogRunner implements LogRunner {
         Objects.requireNonNull(config, "config");
         Objects.requireNonNull(storeConfig, "storeConfig");
         DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, STANDALONE);
+        if (config.onCorruption() == OnCorruption.SALVAGE) {
+            JvmFlags.require();
+            StoreSalvage.prepare(new SystemFileSystem(), dir);
+        }
         return LogStore.open(dir, storeConfig);
     }
 

@@ -47,11 +47,12 @@ public final class StoreMetadata {
     private final String bootId;
     private final String mountId;
     private final boolean isMachineSame;
+    private final boolean isFirstUse;
     private final boolean hasMachineEnded;
     private final boolean recordsImports;
     private final @Nullable Set<String> unrecoveredAtStop;
     /** Logs that may have had records and whose directory or topic id is missing. */
-    private final List<TopicPartition> orphaned;
+    private final Set<TopicPartition> orphaned = new LinkedHashSet<>();
 
     private final Set<TopicPartition> opened = new HashSet<>();
     private final Map<TopicPartition, LastStop> closedInRun = new HashMap<>();
@@ -66,9 +67,20 @@ public final class StoreMetadata {
     public StoreMetadata(
             FileSystem fileSystem, Path directory, long intervalNs, EpochClock epochClock, NanoClock nanoClock)
             throws IOException {
+        this(fileSystem, directory, new StoreFiles(fileSystem, directory), intervalNs, epochClock, nanoClock);
+    }
+
+    StoreMetadata(
+            FileSystem fileSystem,
+            Path directory,
+            StoreFiles files,
+            long intervalNs,
+            EpochClock epochClock,
+            NanoClock nanoClock)
+            throws IOException {
         this.fileSystem = fileSystem;
         this.directory = directory;
-        this.files = new StoreFiles(fileSystem, directory);
+        this.files = files;
         this.bootId = fileSystem.bootId();
         this.mountId = fileSystem.mountId(directory);
         this.identity = files.openIdentity();
@@ -83,15 +95,20 @@ public final class StoreMetadata {
             closedSizes.putAll(stop.sizes());
         }
         final boolean isNew = state.equals(StoreState.NEW);
+        this.isFirstUse = isNew;
         // Directories in a new one were imported, and their shutdown state is unknown.
         final List<Path> found = isNew && stop == null ? directoriesIn(fileSystem, directory) : List.of();
         this.hasMachineEnded = stop == null && (isNew ? !found.isEmpty() : !isMachineSame || state.machineEnded());
         this.recordsImports =
                 isNew ? stop == null && found.stream().noneMatch(StoreMetadata::isLog) : state.recordsImports();
         this.offsets = new OffsetCheckpoints(fileSystem, directory, state, intervalNs, nanoClock);
-        this.orphaned = isNew ? List.of() : findOrphaned();
-        // Such a log has no topic id, so opening it recreates it instead of failing.
-        orphaned.forEach(partition -> closedSizes.remove(partition.toString()));
+        if (!isNew) {
+            orphaned.addAll(findOrphaned());
+        }
+        if (isBrokers()) {
+            // Such a log has no topic id, so opening it recreates it instead of failing.
+            orphaned.forEach(partition -> closedSizes.remove(partition.toString()));
+        }
     }
 
     private List<TopicPartition> findOrphaned() throws IOException {
@@ -101,7 +118,7 @@ public final class StoreMetadata {
         final boolean isKilled = isMachineSame && unrecoveredAtStop == null && !hasMachineEnded;
         // A log that the store removed keeps a renamed directory until no checkpoint refers to it.
         final Set<String> movedAside = new LogDirectories(fileSystem, directory).movedAside();
-        for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords()) {
+        for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords(!isBrokers())) {
             final Path logDir = directory.resolve(partition.toString());
             final boolean isThere = fileSystem.isDirectory(logDir) || movedAside.contains(partition.toString());
             if (!isThere || hasNoTopicId(logDir)) {
@@ -136,8 +153,54 @@ public final class StoreMetadata {
      * Whether a log that had records was deleted or emptied externally. Its remains may be removed only after {@link
      * #beginRun()} has recorded the loss.
      */
-    boolean hasOrphanedLog() {
+    synchronized boolean hasOrphanedLog() {
         return !orphaned.isEmpty();
+    }
+
+    /** Returns those logs. Unless this is a broker's directory, they keep their checkpoints until they are salvaged. */
+    synchronized List<TopicPartition> orphaned() {
+        return List.copyOf(orphaned);
+    }
+
+    synchronized boolean isOrphaned(TopicPartition partition) {
+        return orphaned.contains(partition);
+    }
+
+    /** Whether a log was brought here from another data directory, where other software may have changed it. */
+    synchronized boolean isMovedIn(TopicPartition partition) {
+        return isFirstUse && !offsets.hasOwnRecoveryPoints() && !opened.contains(partition);
+    }
+
+    /** Whether the logs are replicas that a broker can fetch again. */
+    public synchronized boolean isBrokers() {
+        return identity.clusterId().isPresent() || state.incarnation() >= 0;
+    }
+
+    /** Returns the logs whose checkpoints must be kept. */
+    synchronized List<TopicPartition> withOrphaned(List<TopicPartition> existing) {
+        final Set<TopicPartition> all = new LinkedHashSet<>(existing);
+        if (!isBrokers()) {
+            all.addAll(orphaned);
+        }
+        return List.copyOf(all);
+    }
+
+    /** Must precede the salvage of a log, whose size will change. The next open recovers it. */
+    synchronized void beginRepair(TopicPartition partition, LastStop lastStop, boolean isLoss) throws IOException {
+        final Long size = closedSizes.remove(partition.toString());
+        try {
+            beginRun();
+        } catch (final IOException e) {
+            if (size != null) {
+                closedSizes.put(partition.toString(), size);
+            }
+            throw e;
+        }
+        opened.remove(partition);
+        closedInRun.put(partition, lastStop == LastStop.CLEAN ? LastStop.PROCESS_ENDED : lastStop);
+        if (isLoss) {
+            recordMissing();
+        }
     }
 
     public synchronized StorageIdentity identity() {
@@ -218,7 +281,9 @@ public final class StoreMetadata {
             if (hasOrphanedLog() || (isUnsure && !state.equals(StoreState.NEW))) {
                 // Record the loss first, because the following writes erase the evidence.
                 recordMissing();
-                orphaned.forEach(offsets::forget);
+                if (isBrokers()) {
+                    orphaned.forEach(offsets::forget);
+                }
             }
             final boolean loss = state.lossPossible() || (unrecoveredAtStop == null && mayBeCopy());
             // The original may have been written to after the copy was taken, unless it had stopped cleanly.
@@ -237,7 +302,7 @@ public final class StoreMetadata {
     private void markShrunkLogs() {
         closedSizes.entrySet().removeIf(closed -> {
             final Path logDir = directory.resolve(closed.getKey());
-            final long sizeBytes = sizeOf(logDir);
+            final long sizeBytes = sizeOf(fileSystem, logDir);
             if (sizeBytes >= closed.getValue()) {
                 return false;
             }
@@ -252,7 +317,7 @@ public final class StoreMetadata {
     }
 
     /** Bytes of a log's segments, {@code Long.MAX_VALUE} when its directory is gone or cannot be read. */
-    private long sizeOf(Path logDir) {
+    static long sizeOf(FileSystem fileSystem, Path logDir) {
         if (!fileSystem.exists(logDir)) {
             return Long.MAX_VALUE;
         }
@@ -277,7 +342,9 @@ public final class StoreMetadata {
     public synchronized boolean needsRecovery(TopicPartition partition) {
         final Path logDir = directory.resolve(partition.toString());
         final long closedBytes = closedSizeBytes(partition);
-        return !isClean(partition) || isRejected(logDir) || (closedBytes > 0 && sizeOf(logDir) < closedBytes);
+        return !isClean(partition)
+                || isRejected(logDir)
+                || (closedBytes > 0 && sizeOf(fileSystem, logDir) < closedBytes);
     }
 
     private void begin(
@@ -387,6 +454,7 @@ public final class StoreMetadata {
     /** Drops the shutdown state and checkpoints of a removed log. */
     synchronized void forget(TopicPartition partition) {
         offsets.forget(partition);
+        orphaned.remove(partition);
         opened.remove(partition);
         closedInRun.remove(partition);
         closedSizes.remove(partition.toString());
@@ -394,6 +462,7 @@ public final class StoreMetadata {
 
     public synchronized void logOpened(Log log) {
         opened.add(log.partition());
+        orphaned.remove(log.partition());
         closedInRun.remove(log.partition());
         closedSizes.remove(log.partition().toString());
         offsets.updateRecoveryPoint(log);
@@ -452,7 +521,7 @@ public final class StoreMetadata {
         if (!isRunning) {
             return;
         }
-        offsets.endRun(existing);
+        offsets.endRun(withOrphaned(existing));
         checkpointClock(CLOSE_CHECKPOINT_MS);
         if (!isUnclean) {
             final Set<String> unrecovered = new HashSet<>();

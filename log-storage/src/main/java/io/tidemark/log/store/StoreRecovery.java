@@ -1,7 +1,6 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.Log;
-import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.RecoveryListener;
 import io.tidemark.log.StorageException;
@@ -11,6 +10,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 
 /**
  * Recovers several logs of a store at once: each is opened and closed again, so that it counts as cleanly closed
@@ -18,16 +18,17 @@ import java.util.concurrent.RejectedExecutionException;
  */
 public final class StoreRecovery {
     private final LogStore store;
-    private final LogConfig config;
+    private final BiFunction<TopicPartition, UUID, Log> opener;
     private final RecoveryListener listener;
     private final int total;
     private final CountDownLatch left;
     private int done;
     private int failed;
 
-    public StoreRecovery(LogStore store, LogConfig config, RecoveryListener listener, int total) {
+    public StoreRecovery(
+            LogStore store, BiFunction<TopicPartition, UUID, Log> opener, RecoveryListener listener, int total) {
         this.store = store;
-        this.config = config;
+        this.opener = opener;
         this.listener = listener;
         this.total = total;
         left = new CountDownLatch(total);
@@ -77,8 +78,8 @@ public final class StoreRecovery {
             final UUID topicId = store.topicIdOf(partition)
                     .orElseThrow(() -> new StorageException("log directory has no topic id: log=" + partition
                             + "; its partition.metadata is missing, corrupt or of a later version:"
-                            + " restore it, or move the directory away"));
-            log = store.openReplica(partition, topicId, config, () -> Log.NO_OFFSET);
+                            + " restore it; a standalone log gets a new one when it is opened"));
+            log = opener.apply(partition, topicId);
             log.close();
         } catch (final StorageException e) {
             reportFailed(partition, e);

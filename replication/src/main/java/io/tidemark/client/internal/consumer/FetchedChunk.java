@@ -131,7 +131,7 @@ final class FetchedChunk {
         while (usableBytes < limit) {
             batch.wrap(buffer, usableBytes, limit - usableBytes);
             final long first = Math.max(from, batch.baseOffset());
-            if (ReceivedBatches.isLost(batch) && batch.nextOffset() != source.reportedLossEnd()) {
+            if (batch.isLost() && batch.nextOffset() != source.reportedLossEnd()) {
                 if (usableBytes == 0) {
                     batch.ensureValid();
                     onLost.accept(RecordsLostException.salvaged(

@@ -1,0 +1,106 @@
+package io.tidemark.log.integrity;
+
+import io.tidemark.log.SalvageProgress;
+import io.tidemark.log.SalvageReport;
+import io.tidemark.log.SalvageReport.LostRange;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.io.FileSystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Collects the report and the progress of one check or salvage. Not thread-safe. */
+public final class Findings {
+    private static final int ENTRIES_MAX = 10_000;
+    private static final long PROGRESS_BYTES = 16 << 20;
+
+    private final SalvageProgress progress;
+    private final long totalBytes;
+    private final List<String> problems = new ArrayList<>();
+    private final List<LostRange> lostRanges = new ArrayList<>();
+    private final List<Path> originals = new ArrayList<>();
+    private long lostOffsets;
+    private long harms;
+    private long segmentsBytes;
+    private long reportedBytes;
+
+    public Findings(SalvageProgress progress, long totalBytes) {
+        this.progress = progress;
+        this.totalBytes = totalBytes;
+    }
+
+    /** Creates an instance that reports no progress. */
+    public Findings() {
+        this((checked, total) -> {}, 0);
+    }
+
+    /** Adds a problem whose repair changes what a reader gets. */
+    public void problem(String text) {
+        harms++;
+        harmless(text);
+    }
+
+    /** Adds a problem that concerns no record that the log still has. */
+    public void harmless(String text) {
+        if (problems.size() < ENTRIES_MAX) {
+            problems.add(text);
+        }
+    }
+
+    /** Counts the calls of {@link #problem}. */
+    public long harms() {
+        return harms;
+    }
+
+    void lost(TopicPartition log, long fromOffset, long nextOffset) {
+        lostOffsets += nextOffset - fromOffset;
+        final LostRange last = lostRanges.isEmpty() ? null : lostRanges.get(lostRanges.size() - 1);
+        if (last != null && last.log().equals(log) && last.nextValidOffset() == fromOffset) {
+            lostRanges.set(lostRanges.size() - 1, new LostRange(log, last.fromOffset(), nextOffset));
+        } else if (lostRanges.size() < ENTRIES_MAX) {
+            lostRanges.add(new LostRange(log, fromOffset, nextOffset));
+        }
+    }
+
+    /** Returns an unused name for a corrupt file, and lists it as an original. */
+    public Path originalOf(FileSystem fileSystem, Path file) {
+        Path original = file.resolveSibling(file.getFileName() + ".damaged");
+        for (int n = 2; fileSystem.exists(original); n++) {
+            original = file.resolveSibling(file.getFileName() + "." + n + ".damaged");
+        }
+        if (originals.size() < ENTRIES_MAX) {
+            originals.add(original);
+        }
+        return original;
+    }
+
+    /** Durably renames a corrupt file, if it exists. */
+    public void setAside(FileSystem fileSystem, Path file) throws IOException {
+        if (fileSystem.exists(file)) {
+            fileSystem.rename(file, originalOf(fileSystem, file));
+            fileSystem.syncDirectory(file.resolveSibling(""));
+        }
+    }
+
+    void checked(long position) {
+        if (segmentsBytes + position - reportedBytes >= PROGRESS_BYTES) {
+            report(segmentsBytes + position);
+        }
+    }
+
+    void checkedSegment(long sizeBytes) {
+        segmentsBytes += sizeBytes;
+        report(segmentsBytes);
+    }
+
+    private void report(long bytes) {
+        reportedBytes = bytes;
+        progress.update(Math.min(bytes, totalBytes), totalBytes);
+    }
+
+    /** Returns the report; that of a dry run lists no originals. */
+    public SalvageReport report(boolean isDryRun) {
+        return new SalvageReport(problems, lostRanges, lostOffsets, isDryRun ? List.of() : originals);
+    }
+}

@@ -1,0 +1,254 @@
+package io.tidemark.log.integrity;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.checkpoint.SegmentGaps;
+import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.checkpoint.TruncationMarker;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.recovery.BatchSearch;
+import io.tidemark.log.recovery.BatchSearch.Frame;
+import io.tidemark.log.recovery.DirectoryCleanup;
+import io.tidemark.log.recovery.LastStop;
+import io.tidemark.log.recovery.LogEvidence;
+import io.tidemark.log.segment.DeferredFileCleanup;
+import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.segment.SegmentFileName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Salvages the segments of a log that is not open. {@link #check} reads them all and changes none, so that unsupported
+ * data stops a salvage before it begins. {@link #repair} then replaces the corrupt ones, one at a time. Each
+ * replacement is atomic and carries its own lost ranges, so a salvage that was interrupted can simply run again. Single
+ * use, one thread.
+ */
+public final class LogSalvage {
+    private final TopicPartition log;
+    private final SegmentDirectory logDir;
+    private final FileSystem fileSystem;
+    private final LogEvidence evidence;
+    private final Findings findings;
+    private final List<Rewrite> rewrites = new ArrayList<>();
+    /** Markers that are corrupt, or whose work cannot be completed. The offsets of the batches replace them. */
+    private final List<Path> badMarkers = new ArrayList<>();
+
+    private boolean areGapsLegal;
+
+    private record Rewrite(SegmentWalk.Place place, long size, boolean keepsOriginal) {}
+
+    public LogSalvage(TopicPartition log, SegmentDirectory logDir, LogEvidence evidence, Findings findings) {
+        this.log = log;
+        this.logDir = logDir;
+        this.fileSystem = logDir.fileSystem();
+        this.evidence = evidence;
+        this.findings = findings;
+    }
+
+    /** Adds the problems of the segments to the findings, and returns whether there is anything to repair. */
+    public boolean check(DeferredFileCleanup cleanup) throws IOException {
+        final List<Long> bases = fileSystem.isDirectory(logDir.directory()) ? findSegments(cleanup) : new ArrayList<>();
+        final long harms = findings.harms();
+        int epoch = 0;
+        if (evidence.flushedOffset() > evidence.logStart() && (bases.isEmpty() || evidence.lacksStart(bases.get(0)))) {
+            bases.add(0, evidence.logStart());
+        }
+        for (int i = 0; i < bases.size(); i++) {
+            final boolean isLast = i == bases.size() - 1;
+            epoch = checkSegment(new SegmentWalk.Place(
+                    fileOf(bases.get(i)),
+                    bases.get(i),
+                    isLast ? Long.MAX_VALUE : bases.get(i + 1),
+                    evidence.flushedOffset(),
+                    epoch,
+                    isLast ? -1 : firstEpoch(fileOf(bases.get(i + 1))),
+                    evidence.lastStop() == LastStop.PROCESS_ENDED));
+        }
+        if (findings.harms() > harms && fileSystem.exists(logDir.directory().resolve(CleanerCheckpoint.FILE_NAME))) {
+            findings.harmless("the log is compacted: directory=" + logDir.directory()
+                    + "; a key whose last record or tombstone is lost has an older value again, or none");
+        }
+        return !rewrites.isEmpty() || !badMarkers.isEmpty();
+    }
+
+    /** Returns the base offsets, without the empty segments at the end that recovery drops. */
+    private List<Long> findSegments(DeferredFileCleanup cleanup) throws IOException {
+        final List<Long> bases = new ArrayList<>();
+        final List<Path> merges = new ArrayList<>();
+        for (final Path file : new DirectoryCleanup(logDir, cleanup).segmentFiles(merges)) {
+            bases.add(SegmentFileName.baseOffset(file.getFileName().toString(), SegmentFileName.LOG));
+        }
+        for (final Path marker : merges) {
+            findings.problem("interrupted compaction cannot be completed: file=" + marker + "; salvage cancels it");
+            badMarkers.add(marker);
+        }
+        while (bases.size() > 1
+                && bases.get(bases.size() - 1) > evidence.flushedOffset()
+                && evidence.lastStop() != LastStop.CLEAN
+                && hasNoBatch(bases.get(bases.size() - 1))) {
+            bases.remove(bases.size() - 1);
+        }
+        return bases;
+    }
+
+    private boolean hasNoBatch(long baseOffset) throws IOException {
+        try (FileHandle file = fileSystem.open(fileOf(baseOffset), OpenMode.READ)) {
+            final BatchSearch search = new BatchSearch(file, file.size());
+            final long dataEnd = search.dataEnd(0, false);
+            // After a kill, even a torn write shows that the segments before it were complete.
+            return evidence.lastStop() == LastStop.PROCESS_ENDED
+                    ? dataEnd == 0
+                    : search.at(0) == null && search.after(0, dataEnd, baseOffset, Long.MAX_VALUE) == null;
+        }
+    }
+
+    private int firstEpoch(Path path) throws IOException {
+        try (FileHandle file = fileSystem.open(path, OpenMode.READ)) {
+            final Frame first = new BatchSearch(file, file.size()).at(0);
+            return first == null ? -1 : first.epoch();
+        }
+    }
+
+    private Path fileOf(long baseOffset) {
+        return logDir.path(baseOffset, SegmentFileName.LOG);
+    }
+
+    private int checkSegment(SegmentWalk.Place place) throws IOException {
+        final SegmentCheck check = new SegmentCheck(log, place.file(), evidence.logStart(), findings);
+        if (!fileSystem.exists(place.file())) {
+            check.lose(place.baseOffset(), place.isLast() ? place.flushedOffset() : place.nextBase(), 0);
+            rewrites.add(new Rewrite(place, 0, false));
+            return 0;
+        }
+        try (FileHandle file = fileSystem.open(place.file(), OpenMode.READ)) {
+            final long size = liveSize(place, file.size());
+            final SegmentWalk walk = new SegmentWalk(file, size, place, new Gaps(place), check);
+            walk.run();
+            final long tornAt = walk.tornAt();
+            if (tornAt >= 0 && (evidence.lastStop() == LastStop.CLEAN || size > Integer.MAX_VALUE)) {
+                check.corrupt(tornAt, size);
+            }
+            if (check.isChanged()) {
+                rewrites.add(new Rewrite(place, size, check.hasCorruptBytes() || tornAt >= 0));
+            }
+            findings.checkedSegment(file.size());
+            return walk.epoch();
+        }
+    }
+
+    private long liveSize(SegmentWalk.Place place, long fileSize) throws IOException {
+        final Path path = logDir.path(place.baseOffset(), SegmentFileName.TRUNCATED);
+        try {
+            final TruncationMarker mark = TruncationMarker.read(fileSystem, path);
+            if (mark == null || !evidence.isStale(mark, fileSize, place.nextBase())) {
+                return mark == null ? fileSize : Math.min(fileSize, mark.sizeBytes());
+            }
+            findings.problem("truncation marker would remove flushed records: file=" + path);
+        } catch (final CorruptLogException e) {
+            findings.problem(String.valueOf(e.getMessage()));
+        }
+        badMarkers.add(path);
+        return fileSize;
+    }
+
+    /**
+     * Replaces the segments that {@link #check} found corrupt.
+     *
+     * @param keepsOriginals false if the corrupt bytes hold nothing of value
+     */
+    public void repair(boolean keepsOriginals) throws IOException {
+        if (!fileSystem.isDirectory(logDir.directory())) {
+            fileSystem.createDirectories(logDir.directory());
+            fileSystem.syncDirectory(logDir.directory().resolveSibling(""));
+        }
+        for (final Rewrite rewrite : rewrites) {
+            replace(rewrite, keepsOriginals);
+        }
+        for (final Path marker : badMarkers) {
+            findings.setAside(fileSystem, marker);
+        }
+        if (keepsOriginals && fileSystem.exists(logDir.directory().resolve(CleanerCheckpoint.FILE_NAME))) {
+            // Compaction starts over, so that it keeps the new lost batches for as long as a new tombstone.
+            CleanerCheckpoint.EMPTY.write(logDir);
+        }
+    }
+
+    private void replace(Rewrite rewrite, boolean keepsOriginals) throws IOException {
+        final SegmentWalk.Place place = rewrite.place();
+        final Path segment = place.file();
+        final boolean exists = fileSystem.exists(segment);
+        final Path temporary = SmallFile.temporaryOf(segment);
+        try (FileHandle target = fileSystem.open(temporary, OpenMode.CREATE);
+                FileHandle source = fileSystem.open(exists ? segment : temporary, OpenMode.READ)) {
+            target.truncate(0);
+            final SalvagedSegment copy = new SalvagedSegment(source, target);
+            if (exists) {
+                new SegmentWalk(source, rewrite.size(), place, new Gaps(place), copy).run();
+            } else {
+                copy.lose(place.baseOffset(), place.isLast() ? place.flushedOffset() : place.nextBase(), 0);
+            }
+            copy.finish();
+        } catch (final IOException e) {
+            fileSystem.delete(temporary);
+            throw e;
+        }
+        // Retention counts from this time.
+        final Path sameAge = exists || place.isLast() ? segment : fileOf(place.nextBase());
+        if (fileSystem.exists(sameAge)) {
+            fileSystem.setLastModifiedMs(temporary, fileSystem.lastModifiedMs(sameAge));
+        }
+        for (final String suffix :
+                List.of(SegmentFileName.SUMMARY, SegmentFileName.INDEX, SegmentFileName.TIME_INDEX)) {
+            fileSystem.delete(logDir.path(place.baseOffset(), suffix));
+        }
+        final Path ready = logDir.path(place.baseOffset(), DirectoryCleanup.SALVAGED);
+        move(temporary, ready);
+        final Path marker = logDir.path(place.baseOffset(), SegmentFileName.TRUNCATED);
+        if (!badMarkers.contains(marker) && fileSystem.delete(marker)) {
+            // Its size is that of the original. Without it, the next segment's base ends the original.
+            fileSystem.syncDirectory(logDir.directory());
+        }
+        if (keepsOriginals && rewrite.keepsOriginal()) {
+            findings.setAside(fileSystem, segment);
+        }
+        move(ready, segment);
+    }
+
+    private void move(Path from, Path to) throws IOException {
+        fileSystem.rename(from, to);
+        fileSystem.syncDirectory(logDir.directory());
+    }
+
+    /** The rules for one segment. */
+    private final class Gaps implements SegmentWalk.Gaps {
+        private final SegmentWalk.Place place;
+
+        Gaps(SegmentWalk.Place place) {
+            this.place = place;
+        }
+
+        @Override
+        public boolean mayBeInside() throws IOException {
+            areGapsLegal = areGapsLegal
+                    || evidence.isImported()
+                    || SegmentGaps.mayBeInsideSegments(fileSystem, logDir.directory());
+            return areGapsLegal;
+        }
+
+        @Override
+        public boolean mayPrecedeLastBatch(long previousEnd, long lastOffset) throws IOException {
+            return evidence.allowsFinalGap(logDir, place.baseOffset(), previousEnd, lastOffset);
+        }
+
+        @Override
+        public boolean mayFollowSegment() throws IOException {
+            return evidence.isImported()
+                    || SegmentGaps.isLegal(fileSystem, logDir.directory(), place.baseOffset(), place.nextBase());
+        }
+    }
+}

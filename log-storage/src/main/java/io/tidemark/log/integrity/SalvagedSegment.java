@@ -1,0 +1,91 @@
+package io.tidemark.log.integrity;
+
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.recovery.BatchSearch.Frame;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** Writes the salvaged copy of a segment. Not thread-safe. */
+final class SalvagedSegment implements SegmentWalk.Sink {
+    private static final int CHUNK_BYTES = 256 * 1024;
+    private static final long LOST_OFFSETS_MAX = 1L << 30;
+
+    private final FileHandle source;
+    private final FileHandle target;
+    private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+    private long written;
+    /** The unchanged bytes of the source that are still to be copied. */
+    private long from;
+
+    private long to;
+
+    SalvagedSegment(FileHandle source, FileHandle target) {
+        this.source = source;
+        this.target = target;
+    }
+
+    static boolean isChanged(Frame batch, long baseOffset, int epoch) {
+        return baseOffset != batch.baseOffset()
+                || epoch != batch.epoch()
+                || !batch.hasLength()
+                || batch.magic() != BatchDescriptor.MAGIC_VALUE;
+    }
+
+    @Override
+    public void keep(Frame batch, long baseOffset, int epoch) throws IOException {
+        long start = batch.position();
+        if (isChanged(batch, baseOffset, epoch)) {
+            write(ByteBuffer.allocate(BatchDescriptor.CRC)
+                    .putLong(baseOffset)
+                    .putInt(batch.size() - BatchDescriptor.LENGTH_OVERHEAD)
+                    .putInt(epoch)
+                    .put(BatchDescriptor.MAGIC_VALUE)
+                    .flip());
+            start += BatchDescriptor.CRC;
+        }
+        if (start != to) {
+            copy();
+            from = start;
+        }
+        to = batch.end();
+    }
+
+    @Override
+    public void lose(long fromOffset, long nextOffset, int epoch) throws IOException {
+        for (long base = fromOffset; base < nextOffset; ) {
+            final long end = base + Math.min(nextOffset - base, LOST_OFFSETS_MAX);
+            write(ByteBuffer.wrap(LostBatch.encode(base, end, epoch)));
+            base = end;
+        }
+    }
+
+    /** Writes what is left, and fsyncs the copy. */
+    void finish() throws IOException {
+        copy();
+        target.force();
+    }
+
+    private void write(ByteBuffer bytes) throws IOException {
+        copy();
+        append(bytes);
+    }
+
+    private void copy() throws IOException {
+        while (from < to) {
+            final int length = (int) Math.min(CHUNK_BYTES, to - from);
+            if (source.read(chunk.clear().limit(length), from) != length) {
+                throw new IOException("segment became shorter while it was copied: position=" + from);
+            }
+            append(chunk.flip());
+            from += length;
+        }
+    }
+
+    private void append(ByteBuffer bytes) throws IOException {
+        final int length = bytes.remaining();
+        target.write(bytes, written);
+        written += length;
+    }
+}

@@ -1,0 +1,64 @@
+package io.tidemark.log.recovery;
+
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.checkpoint.SegmentGaps;
+import io.tidemark.log.checkpoint.TruncationMarker;
+import io.tidemark.log.segment.SegmentDirectory;
+import java.io.IOException;
+
+/**
+ * What the files other than its segments say about a log that is not open.
+ *
+ * @param lastStop how it was stopped
+ * @param recoveryPoint the checkpoint from which recovery reads
+ * @param flushedOffset no record below this was unflushed; at least the recovery point
+ * @param logStart records below this were deleted
+ * @param isStartRecorded whether a first segment above {@code logStart} proves that a file is missing
+ * @param closedSizeBytes bytes that it had when it was closed, 0 if unknown
+ * @param isImported whether it was written elsewhere and has not been opened here
+ * @param hasFailed whether a write or fsync failed, after which the kernel may have dropped unflushed pages
+ * @param isOnlyCopy whether no leader can replace what is missing
+ */
+public record LogEvidence(
+        LastStop lastStop,
+        long recoveryPoint,
+        long flushedOffset,
+        long logStart,
+        boolean isStartRecorded,
+        long closedSizeBytes,
+        boolean isImported,
+        boolean hasFailed,
+        boolean isOnlyCopy) {
+
+    /** A log that has just been created. */
+    public static final LogEvidence NEW =
+            new LogEvidence(LastStop.PROCESS_ENDED, 0, 0, 0, false, 0, false, false, false);
+
+    /** Whether flushed records between the log start and a first segment with this base offset are missing. */
+    public boolean lacksStart(long firstBase) {
+        return isStartRecorded && Math.min(firstBase, flushedOffset) > logStart;
+    }
+
+    /** Whether the last batch of the log may start above {@code previousEnd}. No later batch can tell. */
+    public boolean allowsFinalGap(SegmentDirectory logDir, long segmentBase, long previousEnd, long lastOffset)
+            throws IOException {
+        final boolean wasCompacted =
+                logDir.fileSystem().exists(logDir.directory().resolve(CleanerCheckpoint.FILE_NAME));
+        final long cleanedOffset = CleanerCheckpoint.read(logDir, 0).cleanedOffset();
+        if (isImported
+                || (wasCompacted
+                        && lastStop != LastStop.CLEAN
+                        && (cleanedOffset == 0 || cleanedOffset > segmentBase))) {
+            // An interrupted truncation can leave a compacted segment at the end.
+            return true;
+        }
+        // A flush ends with a batch.
+        final boolean crossesFlush = previousEnd < flushedOffset && lastOffset >= flushedOffset;
+        return !crossesFlush && (wasCompacted || SegmentGaps.mayBeCopied(logDir.fileSystem(), logDir.directory()));
+    }
+
+    /** Whether a truncation marker is left from before the records that it would cut were flushed. */
+    public boolean isStale(TruncationMarker mark, long fileSize, long nextBase) {
+        return isOnlyCopy && mark.sizeBytes() < fileSize && mark.endOffset() < Math.min(flushedOffset, nextBase);
+    }
+}

@@ -1,0 +1,215 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.Log;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
+import io.tidemark.log.checkpoint.MissingMarker;
+import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.core.FailureMarker;
+import io.tidemark.log.integrity.Findings;
+import io.tidemark.log.integrity.LogSalvage;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.recovery.LogEvidence;
+import io.tidemark.log.segment.DeferredFileCleanup;
+import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.segment.SegmentFileName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** A log that is not open: what its store and its small files say about it, and its salvage. Not thread-safe. */
+final class ClosedLog {
+    private final TopicPartition partition;
+    private final SegmentDirectory logDir;
+    private final FileSystem fileSystem;
+    private final StoreMetadata store;
+    private final boolean isImported;
+    private final boolean isOnlyCopy;
+    private final LowerBounds bounds;
+
+    ClosedLog(
+            TopicPartition partition,
+            SegmentDirectory logDir,
+            StoreMetadata store,
+            boolean isImported,
+            boolean isOnlyCopy)
+            throws IOException {
+        this.partition = partition;
+        this.logDir = logDir;
+        this.fileSystem = logDir.fileSystem();
+        this.store = store;
+        this.isImported = isImported;
+        this.isOnlyCopy = isOnlyCopy;
+        final boolean isMovedIn = store.isMovedIn(partition)
+                && fileSystem.exists(logDir.directory().resolve(LowerBounds.FILE_NAME));
+        this.bounds = isOnlyCopy && !isMovedIn
+                ? LowerBounds.read(fileSystem, logDir.directory())
+                : LowerBounds.none(fileSystem);
+    }
+
+    LowerBounds bounds() {
+        return bounds;
+    }
+
+    LogEvidence evidence() throws IOException {
+        final long missing = MissingMarker.sizeBytes(fileSystem, logDir.directory());
+        return evidence(missing > 0 ? missing : store.closedSizeBytes(partition), 0);
+    }
+
+    private LogEvidence evidence(long closedSizeBytes, long endOffsetMin) throws IOException {
+        final long recoveryPoint = store.offsets().recoveryPoint(partition);
+        final long flushed = Math.max(recoveryPoint, Math.max(bounds.get(Bound.FLUSHED_OFFSET), highestPosition()));
+        long start = store.offsets().logStart(partition);
+        if (bounds.get(Bound.LOG_START) > start) {
+            // A full disk and a truncation move the start without the checkpoint. The bound alone never hides a record.
+            start = Math.max(start, Math.min(bounds.get(Bound.LOG_START), firstBase()));
+        }
+        return new LogEvidence(
+                store.lastStopOf(partition, logDir.directory()),
+                recoveryPoint,
+                Math.max(flushed, endOffsetMin),
+                start,
+                bounds.wasFound(),
+                closedSizeBytes,
+                isImported,
+                FailureMarker.exists(logDir),
+                isOnlyCopy);
+    }
+
+    private long firstBase() throws IOException {
+        return !fileSystem.isDirectory(logDir.directory())
+                ? Long.MAX_VALUE
+                : fileSystem.list(logDir.directory()).stream()
+                        .mapToLong(file ->
+                                SegmentFileName.baseOffset(file.getFileName().toString(), SegmentFileName.LOG))
+                        .filter(base -> base >= 0)
+                        .min()
+                        .orElse(Long.MAX_VALUE);
+    }
+
+    /** A commit flushes first. A truncation clears the sum, because it lowers the positions only afterwards. */
+    private long highestPosition() throws IOException {
+        final boolean isCleared = bounds.wasFound() && bounds.get(Bound.POSITIONS_SUM) == 0;
+        return isOnlyCopy && !isCleared ? highestPosition(fileSystem, store, partition) : 0;
+    }
+
+    static long highestPosition(FileSystem fileSystem, StoreMetadata store, TopicPartition partition)
+            throws IOException {
+        if (!partition.equals(StandaloneLogRunner.STANDALONE)) {
+            return 0;
+        }
+        try {
+            return new PositionsFile(fileSystem, store.directory())
+                    .read().values().stream().max(Long::compare).orElse(0L);
+        } catch (final CorruptLogException reportedByPositions) {
+            return 0;
+        }
+    }
+
+    private @Nullable PositionsFile positionsFile() {
+        return isOnlyCopy && partition.equals(StandaloneLogRunner.STANDALONE)
+                ? new PositionsFile(fileSystem, store.directory())
+                : null;
+    }
+
+    /** Makes the bounds describe the log as it was opened, and warns where they could not be checked. */
+    void opened(Log log, LogEvidence evidence) throws IOException {
+        final long start = log.logStartOffset();
+        if (bounds.get(Bound.LOG_START) > start) {
+            warn("the log start checkpoint is older than the log, so deleted records may be visible again: directory="
+                    + logDir.directory() + ", logStartOffset=" + start + ", before=" + bounds.get(Bound.LOG_START)
+                    + "; delete them again");
+            bounds.lower(Bound.LOG_START, start);
+        } else if (isOnlyCopy && !isImported && Math.min(start, evidence.flushedOffset()) > evidence.logStart()) {
+            warn("the first segment starts above the recorded log start: directory=" + logDir.directory()
+                    + ", fromOffset=" + evidence.logStart() + ", nextOffset=" + start
+                    + "; unless retention deleted these records on a full disk, restore their segment files");
+        }
+        bounds.raiseDurably(Bound.LOG_START, start);
+        bounds.raise(Bound.FLUSHED_OFFSET, log.flushedOffset());
+    }
+
+    static void warn(String text) {
+        System.getLogger(Log.class.getName()).log(System.Logger.Level.WARNING, text);
+    }
+
+    /** What {@link #salvage} may change. */
+    enum Repair {
+        /** Nothing. */
+        NONE,
+        /** The segments, if no record that the log still has is affected. */
+        HARMLESS,
+        ALL
+    }
+
+    /** Checks every batch, and returns whether it repaired anything. */
+    boolean salvage(Repair repair, Findings findings, DeferredFileCleanup cleanup) throws IOException {
+        final long harms = findings.harms();
+        final Path directory = logDir.directory();
+        long closedSize = store.closedSizeBytes(partition);
+        final boolean isMarked = fileSystem.exists(directory.resolve(MissingMarker.FILE_NAME));
+        try {
+            closedSize = isMarked ? MissingMarker.sizeBytes(fileSystem, directory) : closedSize;
+        } catch (final IOException corruptMarker) {
+            findings.problem("missing-files marker is corrupt: file=" + directory.resolve(MissingMarker.FILE_NAME));
+        }
+        final long size = StoreMetadata.sizeOf(fileSystem, directory);
+        if (size < closedSize) {
+            findings.problem(MissingMarker.describe(directory, size, closedSize));
+        }
+        if (store.isOrphaned(partition) && !fileSystem.isDirectory(directory)) {
+            findings.problem("the directory of the log is missing: directory=" + directory);
+        }
+        // Consumers have seen the offsets below a broker's high watermark, flushed or not.
+        final LogEvidence evidence =
+                evidence(0, isOnlyCopy ? 0 : store.offsets().highWatermark(partition));
+        final LogSalvage segments = new LogSalvage(partition, logDir, evidence, findings);
+        final boolean isCorrupt = segments.check(cleanup) || findings.harms() > harms;
+        final boolean isRepaired =
+                isCorrupt && (repair == Repair.ALL || (repair == Repair.HARMLESS && findings.harms() == harms));
+        if (isRepaired) {
+            store.beginRepair(partition, evidence.lastStop(), findings.harms() > harms && !isOnlyCopy);
+            segments.repair(repair == Repair.ALL);
+            MissingMarker.remove(fileSystem, directory);
+        }
+        return (repair != Repair.HARMLESS && salvagePositions(repair, findings, evidence.logStart())) || isRepaired;
+    }
+
+    /** A position that cannot be verified goes back to the log start, so that its reader misses nothing. */
+    private boolean salvagePositions(Repair repair, Findings findings, long logStart) throws IOException {
+        final PositionsFile file = positionsFile();
+        if (file == null) {
+            return false;
+        }
+        Map<String, Long> positions;
+        boolean isVerified = true;
+        try {
+            file.read(bounds.get(Bound.POSITIONS_SUM));
+            return false;
+        } catch (final CorruptLogException e) {
+            try {
+                positions = file.read();
+            } catch (final CorruptLogException unverified) {
+                isVerified = false;
+                positions = new TreeMap<>();
+                for (final String name : file.readNames()) {
+                    positions.put(name, logStart);
+                }
+            }
+            findings.problem(file.problem() + "; after salvage the positions are " + positions
+                    + ", and other readers start again at the log start");
+        }
+        if (repair == Repair.NONE) {
+            return false;
+        }
+        if (!isVerified) {
+            file.replace(positions, findings.originalOf(fileSystem, file.path()));
+        }
+        bounds.lower(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
+        return true;
+    }
+}

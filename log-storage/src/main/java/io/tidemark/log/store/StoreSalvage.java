@@ -1,0 +1,160 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.SalvageProgress;
+import io.tidemark.log.SalvageReport;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.PartitionMetadata;
+import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.checkpoint.StoreFiles;
+import io.tidemark.log.checkpoint.StoreState;
+import io.tidemark.log.integrity.Findings;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.segment.DeferredFileCleanup;
+import io.tidemark.log.segment.MappingCache;
+import io.tidemark.log.segment.SegmentDirectory;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
+import org.jspecify.annotations.Nullable;
+
+/** Verifies or salvages a data directory that is not in use, or one of its logs. Single use, one thread. */
+public final class StoreSalvage {
+    private final FileSystem fileSystem;
+    private final Path directory;
+    private final @Nullable TopicPartition only;
+    private final boolean isDryRun;
+
+    private StoreSalvage(FileSystem fileSystem, Path path, boolean isDryRun) {
+        this.fileSystem = isDryRun ? new DryRunFileSystem(fileSystem) : fileSystem;
+        this.isDryRun = isDryRun;
+        final Path absolute = path.toAbsolutePath().normalize();
+        final Path parent = absolute.getParent();
+        final boolean isLog = parent != null && !isDataDirectory(path) && isDataDirectory(parent);
+        this.only = isLog ? LogDirectories.parse(String.valueOf(absolute.getFileName())) : null;
+        this.directory = only == null ? path : Objects.requireNonNull(parent);
+    }
+
+    /** Runs {@code Log.verify} or {@code Log.salvage}. */
+    public static SalvageReport run(FileSystem fileSystem, Path path, boolean isDryRun, SalvageProgress progress) {
+        Objects.requireNonNull(path, "dir");
+        Objects.requireNonNull(progress, "progress");
+        return new StoreSalvage(WindowsFileSystem.adapt(fileSystem), path, isDryRun).run(progress, true);
+    }
+
+    /** Repairs what would keep a store from opening, and logs it. Its logs are salvaged when they are opened. */
+    static void prepare(FileSystem fileSystem, Path directory) {
+        final StoreSalvage salvage = new StoreSalvage(WindowsFileSystem.adapt(fileSystem), directory, false);
+        if (salvage.isDataDirectory(directory)) {
+            salvage.run((checked, total) -> {}, false).problems().forEach(ClosedLog::warn);
+        }
+    }
+
+    private boolean isDataDirectory(Path path) {
+        return fileSystem.exists(path.resolve(StoreFiles.META)) || fileSystem.exists(path.resolve(StoreFiles.STATE));
+    }
+
+    @SuppressWarnings("try") // Only the closing matters.
+    private SalvageReport run(SalvageProgress progress, boolean withLogs) {
+        if (!isDataDirectory(directory)) {
+            throw new StorageException("not a data directory: directory=" + directory + ", it has no " + StoreFiles.META
+                    + "; give the directory that the log was opened with");
+        }
+        try (Closeable unused = StoreLock.take(fileSystem, directory)) {
+            final LogDirectories directories = new LogDirectories(fileSystem, directory);
+            final List<TopicPartition> existing = directories.existing();
+            long totalBytes = 0;
+            for (final TopicPartition partition : existing) {
+                totalBytes +=
+                        isChosen(partition) ? StoreMetadata.sizeOf(fileSystem, directories.directoryOf(partition)) : 0;
+            }
+            final Findings findings = new Findings(progress, totalBytes);
+            final StoreFiles files = new StoreFiles(fileSystem, directory, (file, problem) -> {
+                findings.problem("file of the data directory is corrupt: file=" + file + ", " + problem
+                        + "; salvage writes it again");
+                findings.setAside(fileSystem, file);
+            });
+            final StoreMetadata store = new StoreMetadata(
+                    fileSystem,
+                    directory,
+                    files,
+                    LogStoreConfig.defaults().checkpointInterval().toNanos(),
+                    SystemEpochClock.INSTANCE,
+                    SystemNanoClock.INSTANCE);
+            if (store.isBrokers() && only == null && !isDryRun) {
+                throw new StorageException("this is a broker's data directory: directory=" + directory
+                        + "; a broker fetches a corrupt log again from another replica. If no replica is intact,"
+                        + " salvage that log alone by giving its directory, such as " + directory.resolve("orders-0"));
+            }
+            final List<TopicPartition> logs = new ArrayList<>(existing);
+            store.orphaned().stream().filter(lost -> !existing.contains(lost)).forEach(logs::add);
+            logs.removeIf(partition -> !isChosen(partition));
+            if (only != null && logs.isEmpty()) {
+                throw new StorageException(
+                        "no such log: directory=" + directories.directoryOf(only) + "; check the name");
+            }
+            for (final TopicPartition partition : logs) {
+                salvage(store, partition, directories.directoryOf(partition), findings, withLogs);
+            }
+            if (!isDryRun) {
+                store.close(directories.existing());
+            }
+            return findings.report(isDryRun);
+        } catch (final IOException e) {
+            throw LogDirectories.failed(
+                    isDryRun ? "logs cannot be verified" : "salvage has not finished", directory, e);
+        }
+    }
+
+    private boolean isChosen(TopicPartition partition) {
+        return only == null || only.equals(partition);
+    }
+
+    private void salvage(StoreMetadata store, TopicPartition partition, Path path, Findings findings, boolean withLog)
+            throws IOException {
+        final DirectoryLayout layout =
+                new DirectoryLayout(fileSystem, store.state().equals(StoreState.NEW));
+        final Path idFile = path.resolve(PartitionMetadata.FILE_NAME);
+        final String id = SmallFile.read(fileSystem, idFile);
+        final boolean lacksId = PartitionMetadata.parse(id).isEmpty()
+                && (store.offsets().recoveryPoint(partition) > 0 || !layout.isUnfinished(path));
+        if (lacksId && store.isBrokers()) {
+            final String problem = "the topic id of a broker's log is missing or corrupt: file=" + idFile
+                    + "; copy that file from any other log of the topic";
+            if (!isDryRun) {
+                throw new CorruptLogException(problem);
+            }
+            findings.problem(problem);
+        } else if (lacksId && id != null) {
+            if (!PartitionMetadata.isCorrupt(id)) {
+                layout.requireSupported(path);
+            }
+            findings.problem("the topic id is corrupt: file=" + idFile + "; the log gets a new one");
+            findings.setAside(fileSystem, idFile);
+        }
+        if (withLog) {
+            layout.requireNoSwap(path);
+            final LogConfig config = LogConfig.defaults();
+            final SegmentDirectory logDir = new SegmentDirectory(
+                    fileSystem, path, new MappingCache(1, 0, false), config.indexBytes(), config.indexIntervalBytes());
+            new ClosedLog(partition, logDir, store, layout.isImported(path), !store.isBrokers())
+                    .salvage(
+                            isDryRun ? ClosedLog.Repair.NONE : ClosedLog.Repair.ALL,
+                            findings,
+                            new DeferredFileCleanup());
+        }
+        // Any other log takes the id that its application gives at the next open.
+        if (lacksId && !isDryRun && partition.equals(StandaloneLogRunner.STANDALONE) && fileSystem.isDirectory(path)) {
+            layout.assignTopicId(path, fileSystem.newId());
+        }
+    }
+}
