@@ -6,6 +6,6 @@ import picocli.CommandLine.Command;
 /** The {@code tidemark log} command group. */
 @Command(
         name = "log",
-        description = "Inspects and recovers log files.",
-        subcommands = {LogDumpCommand.class, LogVerifyCommand.class, LogRecoverCommand.class})
+        description = "Inspects, recovers and salvages log files.",
+        subcommands = {LogDumpCommand.class, LogVerifyCommand.class, LogRecoverCommand.class, LogSalvageCommand.class})
 public final class LogCommand extends CommandGroup {}

@@ -170,7 +170,9 @@ public final class DirectoryCheck {
 
     private void checkOther(Path entry, String name, boolean isClean) {
         boolean isDirectory = Files.isDirectory(entry);
-        if (KNOWN_FILES.contains(name) || (isDirectory && INACTIVE.matcher(name).matches())) {
+        if (KNOWN_FILES.contains(name)
+                || name.endsWith(".damaged")
+                || (isDirectory && INACTIVE.matcher(name).matches())) {
             return;
         }
         if (name.endsWith(".tmp") && KNOWN_FILES.contains(name.substring(0, name.length() - 4))) {

@@ -93,7 +93,8 @@ record DirectoryState(
     private record Reader(Path directory, Consumer<Finding> findings) {
         private static final String SIZE = "sizeBytes.";
         private static final String RESTORE =
-                "restore the file, or empty the directory and let the broker fetch its logs again";
+                "restore the file; otherwise run 'tidemark log salvage' on a standalone log, or move a broker's"
+                        + " directory aside if other replicas have all its logs";
         private static final String MARKER_ADVICE = "nothing is lost: the next start recovers all logs";
         private static final String HINT =
                 "delete the file while the broker is stopped: it is only a hint, and the next start " + "rewrites it";

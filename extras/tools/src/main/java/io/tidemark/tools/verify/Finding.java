@@ -11,14 +11,17 @@ import java.nio.file.Path;
  */
 public record Finding(Path file, long position, String what, String advice) {
     /** Advice for corrupt batches. */
-    static final String FETCH = "fetch the log again from another replica, or restore the file";
+    static final String FETCH =
+            "restore the file, let a broker fetch the log again, or run 'tidemark log salvage' on the only copy";
 
     /** Advice for a file that is derived from the batches. */
     static final String REBUILD =
             "delete the file while the broker is stopped; the next start builds it from the batches";
 
     /** Advice for missing records. */
-    static final String LOST = "records are missing: fetch the log again from another replica, or restore the files";
+    static final String LOST =
+            "records are missing: restore the files, let a broker fetch the log again, or run 'tidemark log salvage'"
+                    + " on the only copy";
 
     public String toLine() {
         return "file=" + file + " position=" + position + ": " + what + "; " + advice;

@@ -25,8 +25,9 @@ final class PartitionCheck {
     private static final Pattern KNOWN =
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
-                    + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations|imported)");
-    private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap)");
+                    + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations"
+                    + "|imported|bounds|cut)|.*\\.damaged");
+    private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap|salvaged)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
     /** A check to run after the last batch of a segment. */
@@ -141,7 +142,7 @@ final class PartitionCheck {
                         entry,
                         0,
                         "the log was found smaller than at its last close, and was rejected",
-                        Finding.LOST + "; to continue with the remaining records, delete this file");
+                        Finding.LOST + "; for a replica, deleting this file accepts the loss");
             }
         }
     }
@@ -216,7 +217,7 @@ final class PartitionCheck {
                     file,
                     0,
                     "the file with the topic id is missing",
-                    "restore it; a broker quarantines a directory without it");
+                    "restore it; a broker quarantines a directory without it, and a standalone log gets a new id");
             return;
         }
         Matcher match = TOPIC_ID.matcher(text);
@@ -228,7 +229,7 @@ final class PartitionCheck {
                     file,
                     isVersion ? text.indexOf('\n') + 1 : 0,
                     "the file contains no topic id: field=" + (isVersion ? "topic_id" : "version"),
-                    "restore it; a broker quarantines a directory without it");
+                    "restore it; a broker quarantines a directory without it, and a standalone log gets a new id");
         }
     }
 

@@ -1,0 +1,59 @@
+package io.tidemark.tools.log;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.SalvageProgress;
+import io.tidemark.log.SalvageReport;
+import io.tidemark.tools.cli.SafeText;
+import io.tidemark.tools.cli.Subcommand;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code tidemark log salvage}: keeps the intact records of a corrupt log and reports the lost ones. */
+@Command(
+        name = "salvage",
+        description = {
+            "Keeps the intact records of a corrupt log.",
+            "Reads every batch of a directory that is not in use, and rewrites the corrupt segments. Each intact batch "
+                    + "keeps its offset, no offset is used again, and the corrupt files stay with the suffix .damaged. "
+                    + "Prints the problems and the lost offsets. If it is interrupted, run it again.",
+            "Exit code 1 when it cannot finish, or when --dry-run finds a problem."
+        })
+final class LogSalvageCommand extends Subcommand implements Callable<Integer> {
+    /** Smaller logs are checked in a moment. */
+    private static final long PROGRESS_BYTES_MIN = 64 << 20;
+
+    @Parameters(
+            paramLabel = "DIR",
+            description = "The directory of a standalone log, or of one partition of a broker that has its last copy.")
+    private Path path = Path.of("");
+
+    @Option(names = "--dry-run", description = "Report what would be done without changing anything.")
+    private boolean dryRun;
+
+    private long shownTenths;
+
+    @Override
+    public Integer call() {
+        SalvageProgress progress = this::show;
+        SalvageReport report = dryRun ? Log.verify(path, progress) : Log.salvage(path, progress);
+        report.problems().forEach(problem -> out().println(SafeText.escape(problem)));
+        for (SalvageReport.LostRange range : report.lostRanges()) {
+            out().println("LOST log=" + range.log() + " fromOffset=" + range.fromOffset() + " nextValidOffset="
+                    + range.nextValidOffset());
+        }
+        report.originals().forEach(file -> out().println(SafeText.escape("kept " + file)));
+        out().println("total problems=" + report.problems().size() + " lostOffsets=" + report.lostOffsets()
+                + (dryRun ? " (dry run)" : ""));
+        return dryRun && !report.isIntact() ? 1 : 0;
+    }
+
+    private void show(long checkedBytes, long totalBytes) {
+        if (totalBytes >= PROGRESS_BYTES_MIN && checkedBytes * 10 / totalBytes > shownTenths) {
+            shownTenths = checkedBytes * 10 / totalBytes;
+            err().println("checked " + (checkedBytes >> 20) + " of " + (totalBytes >> 20) + " MiB");
+        }
+    }
+}

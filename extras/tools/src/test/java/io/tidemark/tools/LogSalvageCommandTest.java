@@ -1,0 +1,66 @@
+package io.tidemark.tools;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.log.Log;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands that the log guide gives for a corrupt log. */
+class LogSalvageCommandTest {
+    @TempDir
+    Path root = Path.of("");
+
+    private CommandRun run(String line) {
+        return CommandRun.of(line.replaceAll("^tidemark | +#.*", "")
+                .replace("DIR", root.toString())
+                .split(" "));
+    }
+
+    @Test
+    void shouldSalvageWhatTheDryRunAnnounced() throws IOException {
+        try (Log log = Log.open(root)) {
+            List.of("pears", "plums", "figs").forEach(value -> log.append(value.getBytes(ISO_8859_1)));
+        }
+        Path segment = root.resolve("log-0/00000000000000000000.log");
+        Path original = Path.of(segment + ".damaged");
+        String corrupt = Files.readString(segment, ISO_8859_1).replace("plums", "plugs");
+        Files.writeString(segment, corrupt, ISO_8859_1);
+        List<String> steps = Files.readAllLines(Path.of("../../docs/guide/log.md")).stream()
+                .filter(line -> line.startsWith("tidemark log salvage"))
+                .toList();
+        String lost = "LOST log=log-0 fromOffset=1 nextValidOffset=2";
+
+        CommandRun dry = run(steps.get(0));
+        assertEquals(1, dry.exitCode(), dry.describe());
+        assertTrue(dry.outLines().contains(lost), dry.describe());
+        assertEquals(corrupt, Files.readString(segment, ISO_8859_1));
+        assertFalse(Files.exists(original));
+
+        CommandRun real = run(steps.get(1));
+        assertEquals(0, real.exitCode(), real.describe());
+        assertTrue(real.outLines().containsAll(List.of(lost, "kept " + original)), real.describe());
+        assertEquals(corrupt, Files.readString(original, ISO_8859_1));
+
+        assertEquals(0, run(steps.get(0)).exitCode());
+        try (Log log = Log.open(root)) {
+            assertEquals(2, log.read(0, 10).size());
+        }
+        CommandRun verify = run("log verify DIR");
+        assertEquals(0, verify.exitCode(), verify.describe());
+    }
+
+    @Test
+    void shouldNameADirectoryWithoutALog() {
+        CommandRun run = run("log salvage DIR");
+        assertEquals(1, run.exitCode());
+        assertTrue(run.err().contains("not a data directory: directory=" + root), run.describe());
+    }
+}
