@@ -57,8 +57,8 @@ public final class ReadOnlyTail implements AutoCloseable {
     }
 
     /**
-     * Limits this tail to records that survive a power failure. It learns of a flush from the writer's next checkpoint;
-     * see {@link LogStoreConfig#checkpointInterval()}.
+     * Limits this tail to records that survive a power failure. It learns of a flush at once, or at the latest from
+     * the writer's next {@linkplain LogStoreConfig#checkpointInterval() checkpoint}.
      *
      * @return this tail
      */

@@ -188,9 +188,9 @@ class ReaderSafetyTest {
                     LogTail tail = log.tail(0).flushedOnly()) {
                 append(log, 1);
                 assertEquals(3, tail.poll(record -> {}, 100, Duration.ZERO));
-                assertEquals(0, other.poll(record -> {}, 100, Duration.ZERO));
+                assertEquals(3, other.poll(record -> {}, 100, Duration.ZERO));
             }
-            assertEquals(4, other.poll(record -> {}, 100, Duration.ZERO));
+            assertEquals(1, other.poll(record -> {}, 100, Duration.ZERO));
         }
     }
 
