@@ -154,6 +154,8 @@ class ManyLogsTest {
             assertTrue(read > 0 && read < 200_000, "bytes read of each log=" + read);
             final long touched = touchedBytes(many) / LARGE_LOGS;
             assertTrue(touched < 100_000, "bytes touched of each log through mappings=" + touched);
+            // A close would read every log to build its time index.
+            store.abandon();
         }
     }
 

@@ -162,6 +162,7 @@ final class RealDiskMain {
 
     private static void cutUnderThreads(Path data, LogConfig config) throws Exception {
         try (LogStore store = fastClockStore(data, 1024)) {
+            store.onCorruption((log, corruption) -> true);
             final Log log = store.openLog(new TopicPartition("log", 0), TOPIC, config);
             for (int i = 0; i < 2500; i++) {
                 append(log);

@@ -121,7 +121,8 @@ public final class LogLoader {
         if (stored.isPresent()) {
             return stored.get().equals(topicId);
         }
-        return directories.existing().contains(partition)
+        // The listing tells this name from one that differs in case only. It is too slow for each new log.
+        return fileSystem.isDirectory(path) && directories.existing().contains(partition)
                 ? storeMetadata.offsets().recoveryPoint(partition) > 0 || !layout.isUnfinished(path)
                 : storeMetadata.isOrphaned(partition)
                         || ClosedLog.highestPosition(fileSystem, storeMetadata, partition) > 0;
