@@ -122,7 +122,9 @@ public final class LogLoader {
             return stored.get().equals(topicId);
         }
         // The listing tells this name from one that differs in case only. It is too slow for each new log.
-        return fileSystem.isDirectory(path) && directories.existing().contains(partition)
+        final boolean isThere =
+                fileSystem.isDirectory(path) && directories.existing().contains(partition);
+        return isThere
                 ? storeMetadata.offsets().recoveryPoint(partition) > 0 || !layout.isUnfinished(path)
                 : storeMetadata.isOrphaned(partition)
                         || ClosedLog.highestPosition(fileSystem, storeMetadata, partition) > 0;
