@@ -111,7 +111,7 @@ final class EmbeddedServer implements CoordinationServer {
         MemberPeer peer = null;
         try {
             MemberThreads.interceptExits();
-            MemberPeer.requireFreePorts(own);
+            new MemberAddresses(own, members.bind()).requireFreePorts();
             MemberDirectory directory = new MemberDirectory(path, members.all().size());
             peer = new MemberPeer(members, own, config, this::fail);
             peer.open(directory);

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.persistence.FilePadding;
-import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.persistence.Util;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 
@@ -24,11 +23,11 @@ final class MemberDirectory {
 
     private static final String SIZE_PREFIX = "members-";
 
-    private final FileTxnSnapLog files;
+    private final MemberFiles files;
 
     /** Creates the directory if needed. It records the ensemble's size, because another size has other majorities. */
     MemberDirectory(Path directory, int memberCount) throws IOException {
-        files = new FileTxnSnapLog(directory.toFile(), directory.toFile());
+        files = new MemberFiles(directory);
         boolean hasData = files.findMostRecentSnapshot() != null;
         if (!hasData) {
             // The epoch is compared first in an election, so without its data it must not count.
@@ -55,7 +54,7 @@ final class MemberDirectory {
         }
     }
 
-    FileTxnSnapLog files() {
+    MemberFiles files() {
         return files;
     }
 

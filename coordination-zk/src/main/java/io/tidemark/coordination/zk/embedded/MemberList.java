@@ -11,15 +11,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A parsed {@code zk+embedded://} URI. Parsing looks up no name.
  *
  * @param allowsPlaintext whether members may be reached beyond loopback without TLS
+ * @param bind the address on which this host's member listens, if not its own
  * @param clientUri the same ensemble with the scheme {@code zk}
  */
-record MemberList(List<Member> all, boolean allowsPlaintext, URI clientUri) {
-    private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\p{XDigit}:.]+])(?::(\\d{1,5}))?");
+record MemberList(
+        List<Member> all, boolean allowsPlaintext, @Nullable String bind, URI clientUri) {
+    private static final String HOST = "([\\w.-]+|\\[[\\p{XDigit}:.]+])";
+    private static final Pattern ADDRESS = Pattern.compile(HOST + "(?::(\\d{1,5}))?");
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[[0:]*:0*1]");
     private static final Pattern WILDCARD = Pattern.compile("[0.]+|\\[[0:]+]");
     private static final int DEFAULT_PORT = 2181;
@@ -68,16 +72,20 @@ record MemberList(List<Member> all, boolean allowsPlaintext, URI clientUri) {
         }
         List<Integer> ids = IntStream.rangeClosed(1, addresses.length).boxed().toList();
         boolean allowsPlaintext = false;
+        String bind = null;
         for (String option :
                 uri.getRawQuery() == null ? new String[0] : uri.getRawQuery().split("&", -1)) {
             if (option.matches("plaintext=(true|false)")) {
                 allowsPlaintext = option.endsWith("true");
+            } else if (option.matches("bind=" + HOST)) {
+                bind = option.substring("bind=".length()).toLowerCase(Locale.ROOT);
             } else if (option.matches("ids=\\d{1,9}(,\\d{1,9}){0,8}")) {
                 ids = Stream.of(option.substring("ids=".length()).split(","))
                         .map(Integer::valueOf)
                         .toList();
             } else {
-                throw invalid("has an invalid option: option=" + option + "; use plaintext=true or ids=0,1,2");
+                throw invalid(
+                        "has an invalid option: option=" + option + "; use plaintext=true, ids=0,1,2 or bind=0.0.0.0");
             }
         }
         if (ids.size() != addresses.length || ids.stream().distinct().count() != addresses.length) {
@@ -88,7 +96,7 @@ record MemberList(List<Member> all, boolean allowsPlaintext, URI clientUri) {
             members.add(member(address, ids.get(members.size()), members));
         }
         return new MemberList(
-                List.copyOf(members), allowsPlaintext, URI.create("zk://" + authority + uri.getRawPath()));
+                List.copyOf(members), allowsPlaintext, bind, URI.create("zk://" + authority + uri.getRawPath()));
     }
 
     private static Member member(String address, int id, List<Member> earlier) {
@@ -131,8 +139,11 @@ record MemberList(List<Member> all, boolean allowsPlaintext, URI clientUri) {
                     "an embedded ZooKeeper does not support SASL; use method=password in the credentials file");
         }
         TlsConfig tls = security.tls().orElse(null);
-        if (tls == null && !allowsPlaintext && !all.get(0).isLoopback()) {
+        boolean isLoopback = all.get(0).isLoopback()
+                && (bind == null || LOOPBACK.matcher(bind).matches());
+        if (tls == null && !allowsPlaintext && !isLoopback) {
             throw new IllegalArgumentException("an embedded ZooKeeper needs TLS beyond loopback: members=" + all
+                    + (bind == null ? "" : ", bind=" + bind)
                     + "; set coordination.tls.key.file and coordination.tls.trust.file, or add ?plaintext=true to the"
                     + " URI if everyone who can reach these ports may change the metadata");
         }

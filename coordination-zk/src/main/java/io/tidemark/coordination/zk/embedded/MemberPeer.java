@@ -1,27 +1,27 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.spi.TlsMaterial;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.zookeeper.common.X509Exception;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.admin.DummyAdminServer;
 import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
 import org.apache.zookeeper.server.quorum.Leader;
+import org.apache.zookeeper.server.quorum.MultipleAddresses;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig.ConfigException;
@@ -43,15 +43,20 @@ final class MemberPeer extends QuorumPeer {
 
     private static final int TICK_MS = 100;
     private static final int SYNC_TICKS_MIN = 5;
-    private static final int INIT_TICKS_MIN = 100;
+
+    /** A step of joining a leader takes up to six fsyncs. */
+    private static final int INIT_TICKS_MIN = 200;
+
     private static final int CONNECTIONS_PER_HOST_MAX = 256;
     private static final int FAST_LEADER_ELECTION = 3;
 
     private final MemberList members;
     private final Member own;
+    private final MemberAddresses addresses;
     private final Consumer<Throwable> onFailure;
     private final @Nullable TlsConfig tls;
     private @Nullable TlsClientPort tlsPort;
+    private @Nullable ZKDatabase database;
     private volatile boolean isNewEnsemble;
     private volatile @Nullable Member withOtherList;
 
@@ -59,6 +64,7 @@ final class MemberPeer extends QuorumPeer {
             throws IOException {
         this.members = members;
         this.own = own;
+        addresses = new MemberAddresses(own, members.bind());
         this.onFailure = onFailure;
         tls = config.security().tls().orElse(null);
         if (tls != null) {
@@ -82,7 +88,8 @@ final class MemberPeer extends QuorumPeer {
     /** Loads the data, binds the ports and starts to look for a leader. The caller must {@link #close} in any case. */
     void open(MemberDirectory directory) throws IOException, ConfigException {
         setTxnFactory(directory.files());
-        setZKDatabase(directory.newDatabase());
+        database = directory.newDatabase();
+        setZKDatabase(database);
         if (tls != null) {
             var unused = TlsMaterial.read(tls);
         }
@@ -95,29 +102,9 @@ final class MemberPeer extends QuorumPeer {
         initConfigInZKDatabase();
         tlsPort = tls == null ? null : new TlsClientPort(tls);
         ServerCnxnFactory clients = tlsPort == null ? new NIOServerCnxnFactory() : tlsPort.factory();
-        clients.configure(new InetSocketAddress(own.host(), own.clientPort()), CONNECTIONS_PER_HOST_MAX, -1, false);
+        clients.configure(addresses.listening(own.clientPort()), CONNECTIONS_PER_HOST_MAX, -1, false);
         setCnxnFactory(clients);
         start();
-    }
-
-    /** ZooKeeper binds two of the ports later, and only logs a failure. Also detects a second copy of the member. */
-    static void requireFreePorts(Member own) {
-        for (int port = own.clientPort(); port <= own.electionPort(); port++) {
-            try (ServerSocket socket = new ServerSocket()) {
-                socket.setReuseAddress(true);
-                socket.bind(new InetSocketAddress(own.host(), port));
-            } catch (IOException failed) {
-                throw cannotBind(own, port, failed);
-            }
-        }
-    }
-
-    private static CoordinationException cannotBind(Member own, int port, IOException cause) {
-        return new CoordinationException(
-                "cannot listen: address=" + own.host() + ":" + port + ", cause=" + cause.getMessage()
-                        + "; the member with id " + own.id() + " must be an address of this host, where ports "
-                        + own.clientPort() + " to " + own.electionPort() + " are free",
-                cause);
     }
 
     /** Stops the server and waits for the peer's thread. */
@@ -198,11 +185,31 @@ final class MemberPeer extends QuorumPeer {
     @Override
     protected Leader makeLeader(FileTxnSnapLog files) throws IOException, X509Exception {
         try {
-            return super.makeLeader(files);
+            return new PatientLeader(this, files, Objects.requireNonNull(database));
         } catch (IOException failed) {
-            onFailure.accept(cannotBind(own, own.quorumPort(), failed));
+            onFailure.accept(addresses.cannotBind(own.quorumPort(), failed));
             throw failed;
         }
+    }
+
+    @Override
+    public MultipleAddresses getQuorumAddress() {
+        return addresses.quorum(super.getQuorumAddress());
+    }
+
+    @Override
+    public MultipleAddresses getElectionAddress() {
+        return addresses.election(super.getElectionAddress());
+    }
+
+    @Override
+    public void setAcceptedEpoch(long epoch) throws IOException {
+        ((MemberFiles) getTxnFactory()).replace(() -> super.setAcceptedEpoch(epoch));
+    }
+
+    @Override
+    public void setCurrentEpoch(long epoch) throws IOException {
+        ((MemberFiles) getTxnFactory()).replace(() -> super.setCurrentEpoch(epoch));
     }
 
     /** The URI is the only member list, so there is no configuration file to write. */

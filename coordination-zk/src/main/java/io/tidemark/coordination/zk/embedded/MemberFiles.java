@@ -1,0 +1,172 @@
+package io.tidemark.coordination.zk.embedded;
+
+import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.spi.SystemSeam;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.apache.zookeeper.server.DataTree;
+import org.apache.zookeeper.server.Request;
+import org.apache.zookeeper.server.persistence.FileSnap;
+import org.apache.zookeeper.server.persistence.FileTxnLog;
+import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * ZooKeeper's snapshots and logs, with the fsyncs that it omits: those of snapshots, truncations and directory entries.
+ * After a failed write, all later ones fail, because a log must not continue behind a gap. Thread-safe.
+ */
+final class MemberFiles extends FileTxnSnapLog {
+    static final String TEMPORARY_SUFFIX = ".tmp";
+
+    private final LongSupplier nanoClock = SystemSeam.nanoClock();
+    private final AtomicLong slowestNs = new AtomicLong();
+    private volatile Consumer<? super WriteFailure> onFailure = failure -> {};
+    private volatile @Nullable WriteFailure failure;
+    private volatile @Nullable Object linkedLog;
+
+    /** A write to the directory. */
+    interface Write {
+        void run() throws IOException;
+    }
+
+    /** The disk rejected a write or an fsync. */
+    @SuppressWarnings("serial")
+    static final class WriteFailure extends IOException {
+        WriteFailure(IOException cause) {
+            super(cause.toString(), cause);
+        }
+    }
+
+    MemberFiles(Path directory) throws IOException {
+        super(directory.toFile(), directory.toFile());
+        adoptWriters();
+    }
+
+    /** Sets who learns of a failed write. ZooKeeper only logs most of them, and joins the next election. */
+    void onFailure(Consumer<? super WriteFailure> listener) {
+        onFailure = listener;
+    }
+
+    /** Returns the duration of the slowest fsync of the log since the last call. */
+    long takeSlowestFsyncNs() {
+        return slowestNs.getAndSet(0);
+    }
+
+    /** Runs a write that replaces a file, and makes the file's new name durable. */
+    void replace(Write write) throws IOException {
+        guarded(() -> {
+            write.run();
+            forceDirectory();
+        });
+    }
+
+    @Override
+    public boolean append(Request request) throws IOException {
+        requireNoFailure();
+        try {
+            return super.append(request);
+        } catch (IOException failed) {
+            throw fail(failed);
+        }
+    }
+
+    @Override
+    public void commit() throws IOException {
+        guarded(() -> {
+            long startNs = nanoClock.getAsLong();
+            super.commit();
+            slowestNs.accumulateAndGet(nanoClock.getAsLong() - startNs, Math::max);
+            Object log = Internals.get(FileTxnLog.class, "logFileWrite", log());
+            if (log != null && !log.equals(linkedLog)) {
+                forceDirectory();
+                linkedLog = log;
+            }
+        });
+    }
+
+    /** Only the newest log may have an end that is not durable. */
+    @Override
+    public void rollLog() throws IOException {
+        commit();
+        guarded(super::rollLog);
+    }
+
+    @Override
+    public boolean truncateLog(long zxid) {
+        if (!super.truncateLog(zxid)) {
+            return false;
+        }
+        adoptWriters();
+        try {
+            replace(() -> {
+                for (File log : getSnapshotLogs(zxid)) {
+                    DurableFiles.force(log.toPath());
+                }
+            });
+            return true;
+        } catch (IOException reported) {
+            return false;
+        }
+    }
+
+    /** The signature of {@code save} differs between ZooKeeper's versions, so this replaces the object behind it. */
+    private void adoptWriters() {
+        linkedLog = null;
+        // The host may have set zookeeper.forceSync=no for a server of its own.
+        Internals.set(FileTxnLog.class, "forceSync", log(), true);
+        Internals.set(FileTxnSnapLog.class, "snapLog", this, new FileSnap(getSnapDir()) {
+            @Override
+            public synchronized void serialize(DataTree tree, Map<Long, Integer> sessions, File file, boolean fsync)
+                    throws IOException {
+                // ZooKeeper would overwrite a snapshot of the same zxid in place, or rename an incomplete one.
+                Path temporary = Path.of(file + TEMPORARY_SUFFIX);
+                replace(() -> {
+                    try {
+                        super.serialize(tree, sessions, temporary.toFile(), false);
+                        DurableFiles.force(temporary);
+                        DurableFiles.rename(temporary, file.toPath());
+                    } finally {
+                        Files.deleteIfExists(temporary);
+                    }
+                });
+            }
+        });
+    }
+
+    private Object log() {
+        return Internals.get(FileTxnSnapLog.class, "txnLog", this);
+    }
+
+    private void forceDirectory() throws IOException {
+        DurableFiles.forceDirectory(getSnapDir().toPath());
+    }
+
+    private void guarded(Write write) throws IOException {
+        requireNoFailure();
+        try {
+            write.run();
+        } catch (IOException failed) {
+            throw fail(failed);
+        }
+    }
+
+    private void requireNoFailure() throws WriteFailure {
+        WriteFailure earlier = failure;
+        if (earlier != null) {
+            throw new WriteFailure(earlier);
+        }
+    }
+
+    private WriteFailure fail(IOException cause) {
+        WriteFailure failed = new WriteFailure(cause);
+        failure = failed;
+        onFailure.accept(failed);
+        return failed;
+    }
+}
