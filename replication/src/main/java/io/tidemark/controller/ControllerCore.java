@@ -70,6 +70,7 @@ public final class ControllerCore {
         topics.onBrokers(brokers);
         image.topics().forEach(topics::known);
         image.forEachPartition((id, state) -> partitions.put(id, new Slot(id, state)));
+        topics.updateGroupsDurability();
         for (Slot slot : partitions.values()) {
             out.publish(slot.id, slot.known.state(), slot.known.version());
             decide(slot);
@@ -208,7 +209,11 @@ public final class ControllerCore {
 
     /** Runs timed work and returns the number of decisions made. */
     public int tick(long nowNs) {
-        return resigned ? 0 : checkUncleanElections(nowNs) + decideEach(growth.tick(nowNs)) + balance(nowNs);
+        if (resigned) {
+            return 0;
+        }
+        topics.updateGroupsDurability().ifPresent(this::decideAllOf);
+        return checkUncleanElections(nowNs) + decideEach(growth.tick(nowNs)) + balance(nowNs);
     }
 
     private int checkUncleanElections(long nowNs) {
@@ -335,6 +340,10 @@ public final class ControllerCore {
     private Slot updateState(PartitionId id, PartitionState state, StateVersion version) {
         VersionedState received = new VersionedState(state, version);
         Slot slot = partitions.get(id);
+        if (slot == null
+                || slot.known.state().assignment().size() != state.assignment().size()) {
+            topics.onReplicasChanged();
+        }
         if (slot == null) {
             slot = new Slot(id, received);
             partitions.put(id, slot);

@@ -62,6 +62,46 @@ public final class GroupsTopicPolicy {
         }
         return topic != null && topic.isInternal()
                 ? Optional.of("the topic is internal and stores consumer groups: topic=" + topic.name() + "; " + advice)
-                : Optional.empty();
+                : weakening(request, topics);
+    }
+
+    /** Rejects a change that {@link GroupsDurability} would override. */
+    private static Optional<String> weakening(ControllerRequest request, TopicRequestHandler topics) {
+        GroupsDurability required = topics.groupsDurability();
+        Optional<String> name = Optional.empty();
+        if (request instanceof AlterTopic alter && isWeakening(alter.changes(), required)) {
+            name = Optional.of(alter.topic()).filter(topic -> isInternal(topic, topics));
+        } else if (request instanceof PartitionChanges changes && changes.kind() == PartitionChanges.Kind.REASSIGN) {
+            name = changes.targets().stream()
+                    .filter(target -> isInternal(target.topic(), topics) && isWeakening(target, topics))
+                    .map(PartitionChanges.Target::topic)
+                    .findFirst();
+        }
+        return name.map(topic -> "committed offsets must be as durable as the fsynced topics: topic=" + topic
+                + " needs durability=fsynced, min.isr=" + required.minIsrOfGroups() + " and " + required.replicas()
+                + " replicas; change the fsynced topics first");
+    }
+
+    private static boolean isInternal(String name, TopicRequestHandler topics) {
+        TopicState topic = topics.find(name);
+        return topic != null && topic.isInternal();
+    }
+
+    /** A reset is allowed, also of Kafka's names, because it asks for no particular value. */
+    private static boolean isWeakening(Map<String, String> changes, GroupsDurability required) {
+        boolean dropsFsync = Durability.REPLICATED.name().equalsIgnoreCase(changes.get(AlterTopic.DURABILITY))
+                && !"".equals(changes.get(TopicConfig.FLUSH_MESSAGES));
+        String minIsr = changes.getOrDefault(AlterTopic.MIN_ISR, "");
+        boolean lowersMinIsr =
+                minIsr.matches("[1-9][0-9]{0,4}") && Integer.parseInt(minIsr) < required.minIsrOfGroups();
+        return required.isFsynced() && (dropsFsync || lowersMinIsr);
+    }
+
+    private static boolean isWeakening(PartitionChanges.Target target, TopicRequestHandler topics) {
+        int wanted = target.brokers().size();
+        return wanted > 0
+                && wanted < topics.groupsDurability().replicas()
+                && topics.statesOf(target).stream()
+                        .anyMatch(state -> wanted < state.assignment().size());
     }
 }

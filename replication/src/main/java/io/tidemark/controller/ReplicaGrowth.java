@@ -55,7 +55,7 @@ public final class ReplicaGrowth {
             PartitionId id, PartitionState state, Supplier<Map<Integer, BrokerRegistration>> live) {
         TopicState topic = topics.find(id.topicId());
         if (topic == null
-                || !topic.lacksReplicas(id.partition(), state)
+                || !lacksReplicas(topic, id, state)
                 || toFix.getOrDefault(id.topicId(), BigInteger.ZERO).testBit(id.partition())) {
             forget(id);
             return Optional.empty();
@@ -78,6 +78,13 @@ public final class ReplicaGrowth {
             return Optional.empty();
         }
         return step;
+    }
+
+    /** The groups topic also follows the fsynced topics, even if an operator has chosen its replicas. */
+    private boolean lacksReplicas(TopicState topic, PartitionId id, PartitionState state) {
+        return topic.lacksReplicas(id.partition(), state)
+                || (topic.isInternal()
+                        && state.assignment().size() < topics.groupsDurability().replicas());
     }
 
     private static boolean isBehind(PartitionState state, int broker) {

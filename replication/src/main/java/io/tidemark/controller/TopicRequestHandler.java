@@ -47,6 +47,9 @@ final class TopicRequestHandler {
     /** Changes that no client asked for have negative ids. */
     private long lastOwnRequestId;
 
+    private GroupsDurability groups = GroupsDurability.NONE;
+    private boolean isGroupsOutdated;
+
     TopicRequestHandler(
             long controllerEpoch,
             RandomGenerator random,
@@ -71,7 +74,39 @@ final class TopicRequestHandler {
         if (before == null || !before.topicId().equals(topic.topicId()) || topic.isNewerThan(before)) {
             topics.put(topic.name(), topic);
             topicsById.put(topic.topicId(), topic);
+            isGroupsOutdated = true;
         }
+    }
+
+    void onReplicasChanged() {
+        isGroupsOutdated = true;
+    }
+
+    GroupsDurability groupsDurability() {
+        return groups;
+    }
+
+    /**
+     * Recomputes what fsynced topics require of the groups topic, and returns that topic if this has changed. Topics
+     * that are being stored count too, so that the groups topic changes before a client can see them.
+     */
+    Optional<TopicState> updateGroupsDurability() {
+        if (!isGroupsOutdated) {
+            return Optional.empty();
+        }
+        isGroupsOutdated = false;
+        GroupsDurability before = groups;
+        groups = Stream.concat(
+                        topics.values().stream(), inFlight.values().stream().map(TopicChange::topic))
+                .filter(topic -> topic.durability().requiresFsync() && !topic.isInternal())
+                .map(topic -> GroupsDurability.of(
+                        topic,
+                        statesOf(
+                                new PartitionChanges.Target(topic.name(), PartitionChanges.ALL_PARTITIONS, List.of()))))
+                .reduce(GroupsDurability.NONE, GroupsDurability::and);
+        return groups.equals(before)
+                ? Optional.empty()
+                : topics.values().stream().filter(TopicState::isInternal).findFirst();
     }
 
     void onBrokers(Map<Integer, BrokerRegistration> registered) {
@@ -378,9 +413,11 @@ final class TopicRequestHandler {
         }
     }
 
+    /** Returns the topic with the settings in effect; see {@link GroupsDurability}. */
     @Nullable
     TopicState find(UUID topicId) {
-        return topicsById.get(topicId);
+        TopicState topic = topicsById.get(topicId);
+        return topic == null ? null : groups.applyTo(topic);
     }
 
     boolean isUncleanElectionAllowed(UUID topicId) {
@@ -424,6 +461,7 @@ final class TopicRequestHandler {
         changing.remove(topic.name());
         topics.remove(topic.name());
         topicsById.remove(topic.topicId());
+        isGroupsOutdated = true;
         out.publishDeletion(topic);
         out.reply(requestId, new AdminResult.Done(topic));
         return topic;
@@ -445,6 +483,7 @@ final class TopicRequestHandler {
         TopicChange change = inFlight.remove(requestId);
         if (change != null) {
             changing.remove(change.topic().name());
+            isGroupsOutdated = true;
         }
         return change;
     }
@@ -455,6 +494,7 @@ final class TopicRequestHandler {
             int firstPartition,
             List<List<Integer>> assignment,
             Map<Integer, BrokerRegistration> brokers) {
+        TopicState inEffect = groups.applyTo(topic);
         List<PartitionState> initial = new ArrayList<>(assignment.size());
         for (List<Integer> replicas : assignment) {
             List<Replica> isr = new ArrayList<>(replicas.size());
@@ -464,10 +504,12 @@ final class TopicRequestHandler {
                     isr.add(new Replica(broker, registration.incarnation()));
                 }
             }
-            initial.add(PartitionState.initial(replicas, isr, topic.minIsr(), topic.durability(), controllerEpoch));
+            initial.add(
+                    PartitionState.initial(replicas, isr, inEffect.minIsr(), inEffect.durability(), controllerEpoch));
         }
         TopicChange change = new TopicChange(topic, firstPartition, initial);
         inFlight.put(requestId, change);
+        isGroupsOutdated = true;
         changing.add(topic.name());
         out.storeTopic(requestId, change);
     }

@@ -9,6 +9,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
+import io.tidemark.partition.PartitionState;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,11 @@ record LaneLedReplica(
     @Override
     public int leaderEpoch() {
         return partition.leaderEpoch();
+    }
+
+    @Override
+    public PartitionState state() {
+        return leader.state();
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.tidemark.log.BatchHandler;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,9 @@ public interface LedReplica {
     TopicPartition name();
 
     int leaderEpoch();
+
+    /** Returns the stored state under which the leader commits. */
+    PartitionState state();
 
     /** Returns false once the epoch has ended or the log has failed. The service must then drop the replica. */
     boolean isLeading();

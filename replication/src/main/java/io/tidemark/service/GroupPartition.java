@@ -97,10 +97,13 @@ final class GroupPartition {
                 send(exchange, error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "too many requests wait for replication"));
             } else if (exchange.lacksRoom()) {
                 send(exchange, error(ErrorCode.BACK_PRESSURE, "the client has not read its earlier replies"));
-            } else if (!isLeased(exchange.request)) {
-                send(exchange, leaseLost());
             } else {
-                handle(exchange);
+                GroupReply obstacle = obstacle(exchange.request);
+                if (obstacle == null) {
+                    handle(exchange);
+                } else {
+                    send(exchange, obstacle);
+                }
             }
         }
     }
@@ -151,8 +154,19 @@ final class GroupPartition {
     void sendCommitted() {
         while (!held.isEmpty() && held.element().endOffset <= replica.highWatermark()) {
             Held next = removeHeld();
-            send(next.exchange, isLeased(next.exchange.request) ? next.reply : leaseLost());
+            GroupReply obstacle = obstacle(next.exchange.request);
+            send(next.exchange, obstacle == null ? next.reply : obstacle);
         }
+    }
+
+    /** Returns the retriable error for a request that may be neither started nor acknowledged now, or null. */
+    private @Nullable GroupReply obstacle(GroupRequest request) {
+        if (!isLeased(request)) {
+            return leaseLost();
+        }
+        String shortfall = CommitDurability.shortfall(
+                request, replica.state(), context.image().get());
+        return shortfall == null ? null : error(ErrorCode.COORDINATOR_NOT_AVAILABLE, shortfall);
     }
 
     /** Without a lease another coordinator may have newer offsets, so at most the current members may continue. */

@@ -2,6 +2,7 @@ package io.tidemark.sim;
 
 import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.pipeline.LaneView.ReplicaView;
+import io.tidemark.wire.GroupsTopic;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -246,7 +247,9 @@ final class AdminModel {
             if (record.isr().size() < record.assignment().size()) {
                 return "the ISR lacks members: partition=" + i + ", " + record;
             }
-            if (record.minIsr() != Math.min(topic.minIsr, record.assignment().size())) {
+            int minIsr = Math.min(topic.minIsr, record.assignment().size());
+            boolean isRaised = name.equals(GroupsTopic.NAME) && record.fsynced() && record.minIsr() > minIsr;
+            if (record.minIsr() != minIsr && !isRaised) {
                 return "the partition's min ISR differs from the topic's: partition=" + i + ", minIsr="
                         + record.minIsr() + ", " + topic;
             }

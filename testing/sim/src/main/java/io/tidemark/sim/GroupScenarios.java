@@ -8,7 +8,10 @@ import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
+import io.tidemark.wire.GroupsTopic;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 
 /** Committed offsets and group membership across failures. */
@@ -79,6 +82,63 @@ final class GroupScenarios {
         workload.finish();
     }
 
+    @Setup(fsynced = true)
+    void shouldKeepCommitsAndDeletionsOfAFsyncedTopicWhenAllBrokersLosePower(Scenario scenario) {
+        // The second commit is a reset to an earlier offset.
+        for (long offset : new long[] {7, 3}) {
+            acknowledgeAndLosePower(scenario, commit(scenario, Membership.NONE, offset));
+            demand("G-01", committed(scenario) == offset, "the offset survives");
+        }
+        for (GroupRequest deletion :
+                List.of(new GroupRequest.DeleteOffsets(GROUP, offset(scenario, 0)), new GroupRequest.Delete(GROUP))) {
+            acknowledgeAndLosePower(scenario, commit(scenario, Membership.NONE, 5));
+            acknowledgeAndLosePower(scenario, deletion);
+            demand("G-01", committed(scenario) == -1, "the deletion survives");
+        }
+        demand("G-01", groupsState(scenario).lossEpoch() < 0, "no loss is declared");
+    }
+
+    @Setup(fsynced = true)
+    void shouldFsyncCommitsOnlyWhileATopicIsFsynced(Scenario scenario) {
+        ask(scenario, commit(scenario, Membership.NONE, 0));
+        for (int round = 1; round <= 3; round++) {
+            scenario.alter("durability", "REPLICATED");
+            scenario.await("commits without fsync", () -> !groupsState(scenario).fsynced());
+            ask(scenario, commit(scenario, Membership.NONE, round));
+            var altered = scenario.client.client().alterTopic(SimClient.TOPIC, Map.of("durability", "FSYNCED"));
+            scenario.stepUntil("the reply to the change", altered::isDone);
+            acknowledgeAndLosePower(scenario, commit(scenario, Membership.NONE, 10 + round));
+            demand("G-01", committed(scenario) == 10 + round, "the first commit after the change survives");
+            scenario.commit(1);
+        }
+        demand("G-01", groupsState(scenario).lossEpoch() < 0, "no loss is declared");
+    }
+
+    @Setup(brokers = 5, replicationFactor = 5, minIsr = 1, fsynced = true)
+    void shouldKeepCommitsOnAsManyDisksAsTheRecords(Scenario scenario) {
+        ask(scenario, commit(scenario, Membership.NONE, 1));
+        scenario.alter("min.isr", "3");
+        scenario.await(
+                "five replicas with min ISR 3",
+                () -> groupsState(scenario).isr().size() == 5
+                        && groupsState(scenario).minIsr() == 3);
+        acknowledgeAndLosePower(scenario, commit(scenario, Membership.NONE, 2));
+        demand("G-01", committed(scenario) == 2, "the offset survives");
+    }
+
+    private static void acknowledgeAndLosePower(Scenario scenario, GroupRequest request) {
+        var reply = scenario.client.client().group(request);
+        scenario.stepUntil("a reply to " + request, reply::isDone);
+        demand("G-04", reply.join().code() == ErrorCode.NONE, "it is acknowledged: " + reply.join());
+        scenario.cluster.brokers().forEach(scenario::powerOff);
+        scenario.cluster.brokers().forEach(scenario::start);
+    }
+
+    private static SeenRecord groupsState(Scenario scenario) {
+        return Objects.requireNonNull(
+                scenario.cluster.oracle().admin().stateOf(GroupsTopic.NAME, GroupsTopic.partitionOf(GROUP)));
+    }
+
     private static GroupRequest join(String memberId) {
         return new GroupRequest.Join(
                 GROUP, memberId, "", "", 20_000, 20_000, "test", List.of(new GroupRequest.Entry("any", new byte[0])));
@@ -92,9 +152,12 @@ final class GroupScenarios {
     }
 
     private static GroupRequest commit(Scenario scenario, Membership member, long offset) {
+        return new GroupRequest.Commit(GROUP, member, offset(scenario, offset));
+    }
+
+    private static List<GroupOffset> offset(Scenario scenario, long offset) {
         UUID topicId = scenario.cluster.oracle().admin().idOf(SimClient.TOPIC);
-        return new GroupRequest.Commit(
-                GROUP, member, List.of(new GroupOffset(SimClient.TOPIC, topicId, 0, offset, -1, "")));
+        return List.of(new GroupOffset(SimClient.TOPIC, topicId, 0, offset, -1, ""));
     }
 
     private static long committed(Scenario scenario) {
