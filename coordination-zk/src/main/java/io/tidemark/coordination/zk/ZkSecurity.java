@@ -3,9 +3,11 @@ package io.tidemark.coordination.zk;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.spi.LibraryClasses;
 import io.tidemark.coordination.spi.TlsMaterial;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import org.apache.zookeeper.common.X509Util;
 import org.jspecify.annotations.Nullable;
 
 /** A client's credentials, TLS settings and ACLs. Secrets and files are reread for each connection. Immutable. */
@@ -27,6 +29,7 @@ final class ZkSecurity {
     }
 
     ZkClientSettings settings() {
+        LibraryClasses.initialize(X509Util.class);
         return new ZkClientSettings(tls);
     }
 

@@ -57,9 +57,9 @@ final class ArchitectureTest {
             .callConstructor(Random.class);
 
     @ArchTest
-    static final ArchRule ONLY_THE_SERVER_DIRECTORY_USES_FILES = noClasses()
+    static final ArchRule ONLY_THE_SERVER_USES_FILES = noClasses()
             .that()
-            .doNotHaveSimpleName("MemberDirectory")
+            .resideOutsideOfPackage("..embedded")
             .should()
             .dependOnClassesThat()
             .areAssignableTo(Files.class);

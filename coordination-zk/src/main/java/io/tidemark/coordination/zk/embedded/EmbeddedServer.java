@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
+import io.tidemark.coordination.spi.LibraryClasses;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
@@ -17,17 +18,21 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import org.apache.zookeeper.common.X509Util;
+import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one member on a thread that starts it, reports its quorum, purges its files and stops it. That thread writes all
- * mutable fields.
+ * Runs one member on a thread that starts it, reports its quorum, purges its files, pauses it while its disk is full,
+ * and stops it. That thread writes all mutable fields.
  */
 final class EmbeddedServer implements CoordinationServer {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedServer.class);
     private static final long CHECK_INTERVAL_MS = 50;
+    private static final long SPACE_INTERVAL_MS = 1000;
+    private static final long SLOW_FSYNC_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long FIRST_WARNING_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
@@ -36,6 +41,7 @@ final class EmbeddedServer implements CoordinationServer {
 
     private final MemberList members;
     private final Member own;
+    private final MemberAddresses addresses;
     private final Config config;
     private final Path path;
     private final MemberThreads threads;
@@ -49,11 +55,14 @@ final class EmbeddedServer implements CoordinationServer {
     private volatile String waitingFor = "the embedded ZooKeeper has no quorum yet";
     private long lastQuorumNs;
     private long nextWarningNs;
+    private long nextDiskWarningNs = nanoClock.getAsLong();
+    private long nextSlowWarningNs = nanoClock.getAsLong();
 
     private EmbeddedServer(MemberList members, Member own, Config config) {
         this.members = members;
         this.own = own;
         this.config = config;
+        addresses = new MemberAddresses(own, members.bind());
         path = config.directory().resolve("zookeeper");
         threads = new MemberThreads(config.name(), this::fail);
         thread = threads.newThread(this::run);
@@ -95,6 +104,7 @@ final class EmbeddedServer implements CoordinationServer {
         }
         Uninterruptibly.join(thread, STOP_WAIT);
         List<String> remaining = threads.awaitEnd();
+        threads.release();
         if (!remaining.isEmpty()) {
             LOG.warn("threads of the embedded ZooKeeper did not end in time: member={}, threads={}", own, remaining);
         }
@@ -103,16 +113,31 @@ final class EmbeddedServer implements CoordinationServer {
     private void fail(Throwable cause) {
         if (stopRequest.getCount() > 0) {
             failure.compareAndSet(null, cause);
-            stopRequest.countDown();
         }
     }
 
     private void run() {
+        runPeer();
+        try {
+            while (awaitSpace()) {
+                runPeer();
+            }
+        } catch (Throwable thrown) {
+            failure.set(thrown);
+        }
+        reportEnd();
+    }
+
+    /** Runs the member from its files until it fails or is closed. */
+    private void runPeer() {
         MemberPeer peer = null;
         try {
+            LibraryClasses.initialize(X509Util.class);
+            LibraryClasses.initialize(NIOServerCnxnFactory.class);
             MemberThreads.interceptExits();
-            new MemberAddresses(own, members.bind()).requireFreePorts();
+            checkAddresses();
             MemberDirectory directory = new MemberDirectory(path, members.all().size());
+            directory.files().onFailure(this::fail);
             peer = new MemberPeer(members, own, config, this::fail);
             peer.open(directory);
             started.complete(null);
@@ -124,11 +149,50 @@ final class EmbeddedServer implements CoordinationServer {
             if (peer != null) {
                 peer.close();
             }
-            threads.wake();
         } catch (Throwable thrown) {
-            LOG.warn("the embedded ZooKeeper did not stop cleanly: member={}", own, thrown);
+            // A log cannot be closed cleanly after a failed write.
+            if (!(failure.get() instanceof MemberFiles.WriteFailure)) {
+                LOG.warn("the embedded ZooKeeper did not stop cleanly: member={}", own, thrown);
+            }
         }
-        reportEnd();
+        threads.wake();
+    }
+
+    private void checkAddresses() {
+        addresses.requireFreePorts();
+        String conflict = addresses.conflict(members.all());
+        if (conflict == null) {
+            return;
+        }
+        // An ensemble that has worked, such as one on a single machine, is not stopped.
+        if (!MemberDirectory.isUsed(path)) {
+            throw new CoordinationException(conflict);
+        }
+        LOG.warn("the other members may not reach this one: {}", conflict);
+    }
+
+    /** Waits for space if a full disk stopped the member. Returns whether it should start again. */
+    private boolean awaitSpace() throws InterruptedException {
+        Throwable cause = failure.get();
+        if (cause == null || !started.isDone() || !MemberFailure.isFullDisk(cause, path)) {
+            return false;
+        }
+        waitingFor = "the disk of the embedded ZooKeeper is full, so its member has stopped until there is space:"
+                + " member=" + own + ", directory=" + path + ", cause=" + cause.getMessage();
+        var unused = threads.awaitEnd();
+        failure.set(null);
+        do {
+            long nowNs = nanoClock.getAsLong();
+            if (nowNs - nextDiskWarningNs >= 0) {
+                nextDiskWarningNs = nowNs + WARNING_INTERVAL_NS;
+                LOG.warn("{}", waitingFor);
+            }
+            if (stopRequest.await(SPACE_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
+                return false;
+            }
+        } while (!MemberDirectory.hasSpace(path));
+        LOG.info("the disk of the embedded ZooKeeper has space, so its member starts again: member={}", own);
+        return true;
     }
 
     private void reportEnd() {
@@ -137,7 +201,7 @@ final class EmbeddedServer implements CoordinationServer {
                 ? new CoordinationException("the embedded ZooKeeper is closed: member=" + own)
                 : new CoordinationException(
                         "the embedded ZooKeeper " + (started.isDone() ? "has stopped" : "cannot start") + ": member="
-                                + own + ", directory=" + path + ": " + explain(cause),
+                                + own + ", directory=" + path + ": " + MemberFailure.explain(cause, path),
                         cause);
         waitingFor = String.valueOf(end.getMessage());
         outage.complete(null);
@@ -147,26 +211,15 @@ final class EmbeddedServer implements CoordinationServer {
         joined.completeExceptionally(end);
     }
 
-    private static String explain(Throwable cause) {
-        if (cause instanceof CoordinationException || cause instanceof IllegalArgumentException) {
-            return String.valueOf(cause.getMessage());
-        }
-        if (cause instanceof LinkageError) {
-            return cause + "; the server needs ZooKeeper 3.8 or 3.9, io.dropwizard.metrics:metrics-core and"
-                    + " org.xerial.snappy:snappy-java on the class path";
-        }
-        return cause + (cause.getCause() == null ? "" : ", cause=" + cause.getCause())
-                + "; if the directory is corrupt, move it away, and the member copies the data from the others";
-    }
-
     private void supervise(MemberPeer peer, MemberDirectory directory) throws InterruptedException {
         lastQuorumNs = nanoClock.getAsLong();
         nextWarningNs = lastQuorumNs + FIRST_WARNING_NS;
         long nextPurgeNs = lastQuorumNs;
-        while (!stopRequest.await(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
+        while (!stopRequest.await(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS) && failure.get() == null) {
             // The host may have replaced the procedure, as ZooKeeperServerEmbedded does.
             MemberThreads.interceptExits();
             long nowNs = nanoClock.getAsLong();
+            warnOfSlowFsync(directory.files().takeSlowestFsyncNs(), nowNs);
             if (!peer.hasQuorum()) {
                 withoutQuorum(peer, nowNs);
                 continue;
@@ -176,6 +229,20 @@ final class EmbeddedServer implements CoordinationServer {
                 purge(directory);
             }
             withQuorum(nowNs);
+        }
+    }
+
+    private void warnOfSlowFsync(long tookNs, long nowNs) {
+        if (tookNs >= SLOW_FSYNC_NS && nowNs - nextSlowWarningNs >= 0) {
+            nextSlowWarningNs = nowNs + WARNING_INTERVAL_NS;
+            LOG.warn(
+                    "the disk of the embedded ZooKeeper is slow: member={}, directory={}, fsyncMs={}; changes of"
+                            + " metadata wait for it, and brokers are fenced if an fsync takes about a third of"
+                            + " session.ttl.ms={}. Use a faster disk, or raise that key",
+                    own,
+                    path,
+                    TimeUnit.NANOSECONDS.toMillis(tookNs),
+                    config.sessionTtl().toMillis());
         }
     }
 
@@ -210,7 +277,8 @@ final class EmbeddedServer implements CoordinationServer {
         }
         if (nowNs - nextWarningNs >= 0) {
             nextWarningNs = nowNs + WARNING_INTERVAL_NS;
-            LOG.warn("{}", waitingFor);
+            List<Member> unresolved = MemberAddresses.unresolved(peer.unreachable());
+            LOG.warn("{}{}", waitingFor, unresolved.isEmpty() ? "" : "; these names do not resolve: " + unresolved);
         }
     }
 

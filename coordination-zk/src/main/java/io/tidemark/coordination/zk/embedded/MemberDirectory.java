@@ -10,7 +10,6 @@ import java.util.List;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.persistence.FilePadding;
 import org.apache.zookeeper.server.persistence.Util;
-import org.apache.zookeeper.server.quorum.QuorumPeer;
 
 /** A member's snapshots and transaction logs, and the bounds on their size. Used by the member's own thread. */
 final class MemberDirectory {
@@ -21,6 +20,8 @@ final class MemberDirectory {
     /** ZooKeeper's default of 500 could hold 375 MiB of heap. A member that is further behind gets a snapshot. */
     private static final int TRANSACTIONS_IN_MEMORY = 16;
 
+    private static final long SPARE_BYTES = 1024 * 1024;
+    private static final int PROBE_BYTES = 4096;
     private static final String SIZE_PREFIX = "members-";
 
     private final MemberFiles files;
@@ -28,11 +29,8 @@ final class MemberDirectory {
     /** Creates the directory if needed. It records the ensemble's size, because another size has other majorities. */
     MemberDirectory(Path directory, int memberCount) throws IOException {
         files = new MemberFiles(directory);
+        MemberRecovery.repair(files);
         boolean hasData = files.findMostRecentSnapshot() != null;
-        if (!hasData) {
-            // The epoch is compared first in an election, so without its data it must not count.
-            Files.deleteIfExists(files.getSnapDir().toPath().resolve(QuorumPeer.CURRENT_EPOCH_FILENAME));
-        }
         Path size = directory.resolve(SIZE_PREFIX + memberCount);
         try (DirectoryStream<Path> recorded = Files.newDirectoryStream(directory, SIZE_PREFIX + "*")) {
             for (Path file : recorded) {
@@ -52,6 +50,35 @@ final class MemberDirectory {
         for (int level = 0; level < 3 && created != null; level++, created = created.getParent()) {
             DurableFiles.forceDirectory(created);
         }
+    }
+
+    /** Returns whether a directory has held a member's transactions. */
+    static boolean isUsed(Path directory) {
+        return !MemberRecovery.sorted(snapshots(directory), "log").isEmpty();
+    }
+
+    /** Returns whether a member could write another snapshot. The write detects a quota or a lack of inodes. */
+    static boolean hasSpace(Path directory) {
+        long snapshotBytes = MemberRecovery.sorted(snapshots(directory), "snapshot").stream()
+                .mapToLong(File::length)
+                .max()
+                .orElse(0);
+        if (directory.toFile().getUsableSpace() < snapshotBytes + SPARE_BYTES) {
+            return false;
+        }
+        Path probe = snapshots(directory).resolve("space" + MemberFiles.TEMPORARY_SUFFIX);
+        try {
+            DurableFiles.force(Files.write(probe, new byte[PROBE_BYTES]));
+            Files.delete(probe);
+            return true;
+        } catch (IOException failed) {
+            // The next start reports any other error.
+            return !MemberFailure.isFullDisk(new MemberFiles.WriteFailure(failed), directory);
+        }
+    }
+
+    private static Path snapshots(Path directory) {
+        return directory.resolve(MemberFiles.version + MemberFiles.VERSION);
     }
 
     MemberFiles files() {

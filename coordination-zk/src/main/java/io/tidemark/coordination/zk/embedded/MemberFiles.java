@@ -6,8 +6,10 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.zookeeper.server.DataTree;
@@ -15,6 +17,10 @@ import org.apache.zookeeper.server.Request;
 import org.apache.zookeeper.server.persistence.FileSnap;
 import org.apache.zookeeper.server.persistence.FileTxnLog;
 import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
+import org.apache.zookeeper.server.persistence.SnapStream;
+import org.apache.zookeeper.server.persistence.SnapshotInfo;
+import org.apache.zookeeper.server.persistence.Util;
+import org.apache.zookeeper.txn.TxnDigest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +49,14 @@ final class MemberFiles extends FileTxnSnapLog {
         }
     }
 
+    /** The files cannot be loaded. */
+    @SuppressWarnings("serial")
+    static final class Corrupt extends IOException {
+        Corrupt(Exception cause) {
+            super(cause.toString(), cause);
+        }
+    }
+
     MemberFiles(Path directory) throws IOException {
         super(directory.toFile(), directory.toFile());
         adoptWriters();
@@ -64,6 +78,41 @@ final class MemberFiles extends FileTxnSnapLog {
             write.run();
             forceDirectory();
         });
+    }
+
+    @Override
+    public long restore(DataTree tree, Map<Long, Integer> sessions, PlayBackListener listener) throws IOException {
+        try {
+            List<File> snapshots = MemberRecovery.sorted(getSnapDir().toPath(), "snapshot");
+            AtomicReference<@Nullable TxnDigest> expected = new AtomicReference<>();
+            long zxid = super.restore(tree, sessions, (header, transaction, digest) -> {
+                expected.set(digest);
+                listener.onTxnLoaded(header, transaction, digest);
+            });
+            if (!snapshots.isEmpty()) {
+                requireNoGap(snapshots.get(snapshots.size() - 1), tree, expected.get());
+            }
+            MemberRecovery.raiseEpochs(this, zxid);
+            return zxid;
+        } catch (IOException | RuntimeException failed) {
+            throw new Corrupt(failed);
+        }
+    }
+
+    /**
+     * ZooKeeper falls back from a bad snapshot to an older one. If the bad one came from a leader, the logs lack the
+     * transactions between the two.
+     */
+    private void requireNoGap(File newest, DataTree tree, @Nullable TxnDigest ofLastTransaction) throws IOException {
+        long zxid = Util.getZxidFromName(newest.getName(), "snapshot");
+        SnapshotInfo loaded = getLastSnapshotInfo();
+        if (loaded == null || loaded.zxid >= zxid) {
+            return;
+        }
+        boolean isBehind = tree.lastProcessedZxid < zxid && SnapStream.isValidSnapshot(newest);
+        if (isBehind || (ofLastTransaction != null && ofLastTransaction.getTreeDigest() != tree.getTreeDigest())) {
+            throw new IOException("the newest snapshot is unreadable, and the logs cannot replace it: file=" + newest);
+        }
     }
 
     @Override

@@ -38,12 +38,27 @@ final class MemberThreads extends ThreadGroup {
         }
     }
 
+    /** ZooKeeper asked to exit the JVM. */
+    @SuppressWarnings("serial")
+    static final class ExitRequest extends Error {
+        private final int code;
+
+        ExitRequest(int code) {
+            super("ZooKeeper met a fatal error: exitCode=" + code);
+            this.code = code;
+        }
+
+        int code() {
+            return code;
+        }
+    }
+
     /** The exit procedure while a member runs. */
     private record ExitFilter(Consumer<Integer> ofHost) implements Consumer<Integer> {
         @Override
         public void accept(Integer code) {
             if (Thread.currentThread().getThreadGroup() instanceof MemberThreads member) {
-                Error fatal = new Error("ZooKeeper met a fatal error, which it has logged: exitCode=" + code);
+                Error fatal = new ExitRequest(code);
                 member.onFailure.accept(fatal);
                 // The caller does not expect a return, and could continue with inconsistent data.
                 throw fatal;
@@ -90,9 +105,12 @@ final class MemberThreads extends ThreadGroup {
             }
             return alive.isEmpty();
         });
-        // JDK 17 keeps a group reachable from its parent.
-        onFailure = thrown -> {};
         return threads().stream().map(Thread::getName).toList();
+    }
+
+    /** Drops the reference to the member, because JDK 17 keeps a group reachable from its parent. */
+    void release() {
+        onFailure = thrown -> {};
     }
 
     private List<Thread> threads() {
