@@ -145,7 +145,7 @@ final class BrokerProperties {
                 setters.put(setting.key(), setting::parseInto);
             }
         }
-        for (String name : TopicConfig.VERSION_1_NAMES) {
+        for (String name : TopicConfig.NAMES_WITH_DEFAULT) {
             setters.putIfAbsent(name, (builder, text) -> builder.topicDefault(name, text));
         }
         // These keys each set one component of a nested configuration.

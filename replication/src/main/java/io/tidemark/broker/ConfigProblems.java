@@ -107,8 +107,8 @@ final class ConfigProblems {
 
     private void checkTopicDefaults(Map<String, String> settings) {
         for (String name : settings.keySet()) {
-            if (!TopicConfig.VERSION_1_NAMES.contains(name)) {
-                add("unknown topic default: name=" + name + Spelling.suggestion(name, TopicConfig.VERSION_1_NAMES));
+            if (!TopicConfig.NAMES_WITH_DEFAULT.contains(name)) {
+                add("unknown topic default: name=" + name + Spelling.suggestion(name, TopicConfig.NAMES_WITH_DEFAULT));
             }
         }
         try {

@@ -301,7 +301,8 @@ final class ControlRequests {
                 .topicIdLow(id.topicId().getLeastSignificantBits())
                 .partition(id.partition())
                 .lastEpoch(end.lastEpoch())
-                .endOffset(end.offset()));
+                .endOffset(end.offset())
+                .highWatermark(end.highWatermark()));
         host.reply(connectionId, writer.copy());
     }
 
@@ -362,13 +363,14 @@ final class ControlRequests {
 
     private void describe(long connectionId, long correlationId) {
         Map<String, Long> counters = host.counters();
-        DescribeBrokerReplyEncoder.CountersEncoder group = writer.describeBrokerReply()
-                .correlationId(correlationId)
+        DescribeBrokerReplyEncoder reply = writer.describeBrokerReply();
+        DescribeBrokerReplyEncoder.CountersEncoder group = reply.correlationId(correlationId)
                 .code(ErrorCode.NONE.code())
                 .brokerId(brokerId)
                 .incarnation(host.incarnation())
                 .countersCount(counters.size());
         counters.forEach((name, value) -> group.next().value(value).name(name));
+        reply.ensembleMembers("");
         host.reply(connectionId, writer.copy());
     }
 }

@@ -210,11 +210,16 @@ final class RoleDriver {
             return Optional.of(LogEnd.CORRUPT);
         }
         LogHandle handle = slot == null || broken.contains(id) ? null : slot.handle;
-        return handle == null || handle.log().isFailed()
-                ? Optional.empty()
-                : Optional.of(new LogEnd(
-                        new LogEpochs(handle.log()).lastBatchEpoch(),
-                        handle.log().logEndOffset()));
+        if (handle == null || handle.log().isFailed()) {
+            return Optional.empty();
+        }
+        long endOffset = handle.log().logEndOffset();
+        long current = handle.gauge().highWatermark();
+        long highWatermark = current >= 0 ? current : handle.highWatermarkHint();
+        return Optional.of(new LogEnd(
+                new LogEpochs(handle.log()).lastBatchEpoch(),
+                endOffset,
+                Math.max(0, Math.min(highWatermark, endOffset))));
     }
 
     /** Returns whether the replica was reassigned to other brokers and its log still exists. */

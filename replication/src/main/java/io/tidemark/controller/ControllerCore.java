@@ -3,6 +3,7 @@ package io.tidemark.controller;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.LogEnd;
+import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
@@ -381,8 +382,9 @@ public final class ControllerCore {
 
     /**
      * Handles a partition with no replica that is known to hold all committed records. If all ISR and ELR members are
-     * back and can have lost only their latest writes, to a power failure or a restore, the most complete log wins. Any
-     * other case needs a topic that allows unclean election, or an operator.
+     * back and can have lost only their latest writes, to a power failure or a restore, the most complete log wins. An
+     * FSYNCED topic can settle for a majority, once the others have had time to return. Any other case needs
+     * a topic that allows unclean election, or an operator.
      */
     private Optional<PartitionState> withoutCleanCandidate(PartitionId id, PartitionState known) {
         boolean needsUncleanElection = LeaderSelector.needsUncleanElection(known, brokers);
@@ -395,10 +397,15 @@ public final class ControllerCore {
         if (!needsUncleanElection) {
             return Optional.empty();
         }
-        boolean mayLose = topics.isUncleanElectionAllowed(id.topicId());
+        TopicState topic = topics.find(id.topicId());
+        TopicConfig config = topic == null ? TopicConfig.DEFAULT : topic.config();
+        boolean mayLose = config.isUncleanElectionAllowed();
         LogComparison logs = new LogComparison(known, brokers, wait.ends());
+        Optional<PartitionState> byMajority = config.recoversWithMajority() ? logs.byMajority() : Optional.empty();
+        wait.hasMajority(byMajority.isPresent());
         boolean isDecided = logs.isComplete() ? mayLose || logs.areOnlyTailsLost() : mayLose && wait.isExpired();
         return logs.withoutLoss()
+                .or(() -> isDecided || wait.isMajorityExpired() ? byMajority : Optional.empty())
                 .or(() -> isDecided ? LeaderSelector.unclean(known, liveBrokers, wait.ends()) : Optional.empty());
     }
 
@@ -423,8 +430,9 @@ public final class ControllerCore {
         if (topic == null) {
             return Optional.empty();
         }
-        if (topic.minIsr() != known.minIsr()) {
-            return Optional.of(known.withMinIsr(topic.minIsr()));
+        int minIsr = topic.minIsrOf(known.assignment().size());
+        if (minIsr != known.minIsr()) {
+            return Optional.of(known.withMinIsr(minIsr));
         }
         boolean durabilityChanged =
                 topic.durability().requiresFsync() != known.durability().requiresFsync();

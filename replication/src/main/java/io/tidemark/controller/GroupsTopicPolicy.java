@@ -23,6 +23,7 @@ public final class GroupsTopicPolicy {
             TopicConfig.SEGMENT_BYTES,
             TopicConfig.SEGMENT_MS,
             TopicConfig.UNCLEAN_ELECTION,
+            TopicConfig.RECOVERY_QUORUM,
             TopicConfig.MIN_INSYNC_REPLICAS,
             TopicConfig.FLUSH_MESSAGES,
             TopicConfig.LEADER_THROTTLED_REPLICAS,

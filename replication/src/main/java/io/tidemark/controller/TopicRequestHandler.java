@@ -420,11 +420,6 @@ final class TopicRequestHandler {
         return topic == null ? null : groups.applyTo(topic);
     }
 
-    boolean isUncleanElectionAllowed(UUID topicId) {
-        TopicState topic = topicsById.get(topicId);
-        return topic != null && topic.config().isUncleanElectionAllowed();
-    }
-
     void delete(long requestId, DeleteTopic request) {
         String name = request.topic();
         TopicState topic = topics.get(name);
@@ -504,8 +499,8 @@ final class TopicRequestHandler {
                     isr.add(new Replica(broker, registration.incarnation()));
                 }
             }
-            initial.add(
-                    PartitionState.initial(replicas, isr, inEffect.minIsr(), inEffect.durability(), controllerEpoch));
+            initial.add(PartitionState.initial(
+                    replicas, isr, inEffect.minIsrOf(replicas.size()), inEffect.durability(), controllerEpoch));
         }
         TopicChange change = new TopicChange(topic, firstPartition, initial);
         inFlight.put(requestId, change);

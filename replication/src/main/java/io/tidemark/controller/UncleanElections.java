@@ -22,12 +22,29 @@ final class UncleanElections {
     private final Map<PartitionId, Wait> waits = new LinkedHashMap<>();
     private long nextAskNs;
 
-    /** The timer and reported log ends of one partition. */
-    static final class Wait {
-        private final Map<Replica, LogEnd> ends = new HashMap<>();
-        private boolean isTimed;
+    /** Starts at the next tick. */
+    private static final class Timer {
+        private boolean isStarted;
         private long sinceNs;
         private boolean isExpired;
+
+        /** Returns whether the timer expires at this tick. */
+        boolean tick(long nowNs, long waitNs) {
+            if (!isStarted) {
+                isStarted = true;
+                sinceNs = nowNs;
+            }
+            boolean ends = !isExpired && nowNs - sinceNs >= waitNs;
+            isExpired |= ends;
+            return ends;
+        }
+    }
+
+    /** The timers and reported log ends of one partition. */
+    static final class Wait {
+        private final Map<Replica, LogEnd> ends = new HashMap<>();
+        private final Timer offline = new Timer();
+        private @Nullable Timer majority;
         private boolean isReplied;
 
         /** Returns the mutable map of reported log ends. */
@@ -36,7 +53,20 @@ final class UncleanElections {
         }
 
         boolean isExpired() {
-            return isExpired;
+            return offline.isExpired;
+        }
+
+        /** The wait for the remaining replicas runs only while a majority could elect a leader. */
+        void hasMajority(boolean isPresent) {
+            if (!isPresent) {
+                majority = null;
+            } else if (majority == null) {
+                majority = new Timer();
+            }
+        }
+
+        boolean isMajorityExpired() {
+            return majority != null && majority.isExpired;
         }
 
         /** Returns whether all running replicas have reported. */
@@ -75,12 +105,8 @@ final class UncleanElections {
         }
         List<PartitionId> due = new ArrayList<>();
         waits.forEach((id, wait) -> {
-            if (!wait.isTimed) {
-                wait.isTimed = true;
-                wait.sinceNs = nowNs;
-            }
-            boolean ends = !wait.isExpired && nowNs - wait.sinceNs >= waitNs;
-            wait.isExpired |= ends;
+            boolean ends = wait.offline.tick(nowNs, waitNs);
+            ends |= wait.majority != null && wait.majority.tick(nowNs, waitNs);
             if (ends || (isAskDue && !wait.isReplied)) {
                 due.add(id);
             }

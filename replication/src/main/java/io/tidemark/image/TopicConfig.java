@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,9 @@ public final class TopicConfig {
     public static final String RETENTION_MS = "retention.ms";
     public static final String RETENTION_BYTES = "retention.bytes";
     public static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
+    /** Which replicas of an FSYNCED partition must return after all have lost power. */
+    public static final String RECOVERY_QUORUM = "recovery.quorum";
+
     public static final String CLEANUP_POLICY = "cleanup.policy";
     public static final String DELETE_RETENTION_MS = "delete.retention.ms";
     public static final String MIN_CLEANABLE_DIRTY_RATIO = "min.cleanable.dirty.ratio";
@@ -49,7 +53,9 @@ public final class TopicConfig {
     public static final String COMPACT = "compact";
     public static final String DELETE = "delete";
     public static final String NONE = "none";
-    /** The settings that brokers of version 1 know. A broker can have a default for each of them. */
+    public static final String ALL = "all";
+    public static final String MAJORITY = "majority";
+    /** The settings that brokers of version 1 know. */
     public static final List<String> VERSION_1_NAMES = List.of(
             RETENTION_BYTES,
             RETENTION_MS,
@@ -61,6 +67,10 @@ public final class TopicConfig {
             MAX_COMPACTION_LAG_MS,
             SEGMENT_BYTES,
             SEGMENT_MS);
+
+    /** The settings for which a broker can have a default. */
+    public static final List<String> NAMES_WITH_DEFAULT =
+            Stream.concat(VERSION_1_NAMES.stream(), Stream.of(RECOVERY_QUORUM)).toList();
 
     public static final List<String> NAMES =
             TopicKey.ALL.stream().map(TopicKey::name).toList();
@@ -232,6 +242,10 @@ public final class TopicConfig {
         return overrides.containsKey(UNCLEAN_ELECTION);
     }
 
+    public boolean recoversWithMajority() {
+        return MAJORITY.equals(overrides.get(RECOVERY_QUORUM));
+    }
+
     public boolean isCompacted() {
         return overrides.getOrDefault(CLEANUP_POLICY, DELETE).contains(COMPACT);
     }
@@ -246,7 +260,10 @@ public final class TopicConfig {
         return NONE.equals(overrides.get(CLEANUP_POLICY));
     }
 
-    /** Returns the oldest schema version whose brokers enforce all of these overrides. */
+    /**
+     * Returns the oldest schema version whose brokers enforce all of these overrides. The recovery quorum does not
+     * count, because an older controller only waits for more replicas than it has to.
+     */
     public int sinceVersion() {
         if (keepsAllRecords() || !Collections.disjoint(VERSION_2_NAMES, overrides.keySet())) {
             return 2;
@@ -256,6 +273,9 @@ public final class TopicConfig {
 
     /** Returns the oldest schema version whose brokers keep all of this configuration when they copy it. */
     public int formatVersion() {
+        if (asSet.containsKey(RECOVERY_QUORUM)) {
+            return 3;
+        }
         return inherited.isEmpty() && asSet.equals(forVersion1()) ? sinceVersion() : 2;
     }
 

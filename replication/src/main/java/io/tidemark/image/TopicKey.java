@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A topic setting and the values that it accepts. {@link #ALL} has every topic key of Kafka 3 and 4. */
+/** A topic setting and the values that it accepts. {@link #ALL} includes every topic key of Kafka 3 and 4. */
 public final class TopicKey {
     /** Kafka's type of a value. */
     public enum Type {
@@ -45,6 +45,7 @@ public final class TopicKey {
             integer(TopicConfig.INTERNAL_SEGMENT_BYTES, 1, Integer.MAX_VALUE),
             timeLimit(TopicConfig.SEGMENT_MS),
             flag(TopicConfig.UNCLEAN_ELECTION),
+            choice(TopicConfig.RECOVERY_QUORUM, TopicConfig.ALL, TopicConfig.MAJORITY),
             integer(TopicConfig.MIN_INSYNC_REPLICAS, 1, Integer.MAX_VALUE),
             whole(TopicConfig.FLUSH_MESSAGES, 1),
             whole(TopicConfig.FLUSH_MS, 0),

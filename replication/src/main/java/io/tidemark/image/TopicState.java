@@ -95,6 +95,16 @@ public record TopicState(
         return new TopicState(name, topicId, partitions, factor, minIsr, durability, revision, config, growth);
     }
 
+    /**
+     * Returns the min ISR of a partition with this many replicas. Recovery with a majority needs a member of the ISR or
+     * ELR in every majority, so at least half of the replicas must be members.
+     */
+    public int minIsrOf(int replicas) {
+        return durability.requiresFsync() && config.recoversWithMajority()
+                ? Math.max(minIsr, (replicas + 1) / 2)
+                : minIsr;
+    }
+
     /** Returns whether the controller chooses the number of replicas of any partition. */
     public boolean grows() {
         return (growth.isEnabled() || isInternal()) && growth.fixed().bitCount() < partitions;

@@ -17,6 +17,7 @@ import io.tidemark.wire.sbe.BarrierRequestDecoder;
 import io.tidemark.wire.sbe.ConditionalProduceRequestDecoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import io.tidemark.wire.sbe.DeleteRecordsRequestDecoder;
+import io.tidemark.wire.sbe.DescribeBrokerReplyEncoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
@@ -185,12 +186,13 @@ final class RequestAuthorization {
     private boolean admitDescribeBroker(DescribeBrokerRequestDecoder request) {
         String denial = checkCluster(Right.DESCRIBE);
         if (denial != null) {
-            writer.describeBrokerReply()
-                    .correlationId(request.correlationId())
+            DescribeBrokerReplyEncoder reply = writer.describeBrokerReply();
+            reply.correlationId(request.correlationId())
                     .code(DENIED)
                     .brokerId(-1)
                     .incarnation(-1)
                     .countersCount(0);
+            reply.ensembleMembers("");
             send();
         }
         return denial == null;

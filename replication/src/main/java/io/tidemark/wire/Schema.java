@@ -73,19 +73,31 @@ public final class Schema {
         message(0, shape("InitProducerIdReply", 20).data("message"));
         message(0, shape("OffsetsRequest", 32).since(1).fields(12));
         message(0, shape("OffsetsReply", 30).since(1).fields(20));
+        controlMessages();
+        addMessagesOfVersion1();
+        message(2, shape("BarrierRequest", 28));
+        message(2, shape("BarrierReply", 18).data("message"));
+    }
+
+    private void controlMessages() {
         message(
                 0,
                 shape("UpdateStatesRequest", 21)
                         .group(shape("states", 45).data("topicName", "topicJson", "stateJson"))
                         .group(shape("deleted", 16)));
-        message(0, shape("UpdateStatesReply", 18).group(shape("logEnds", 32)));
+        message(
+                0,
+                shape("UpdateStatesReply", 18)
+                        .group(shape("logEnds", 32).since(3).fields(8)));
         message(0, shape("DescribeBrokerRequest", 8));
-        message(0, shape("DescribeBrokerReply", 22).group(shape("counters", 8).data("name")));
+        message(
+                0,
+                shape("DescribeBrokerReply", 22)
+                        .group(shape("counters", 8).data("name"))
+                        .since(3)
+                        .data("ensembleMembers"));
         message(0, shape("WitnessRequest", 20));
         message(0, shape("WitnessReply", 21).since(2).group(shape("unheard", 12)));
-        addMessagesOfVersion1();
-        message(2, shape("BarrierRequest", 28));
-        message(2, shape("BarrierReply", 18).data("message"));
     }
 
     private void addMessagesOfVersion1() {

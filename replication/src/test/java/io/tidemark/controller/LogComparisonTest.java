@@ -87,6 +87,66 @@ final class LogComparisonTest {
         assertFalse(compare(WITHOUT_C, restarted(A, 11, 0, 0), snapshot, third).areOnlyTailsLost());
     }
 
+    @Test
+    void shouldElectTheLongestMemberOfAnyMajority() {
+        BrokerRegistration[] all = {rebooted(A, 5), rebooted(B, 9), rebooted(C, 7)};
+        assertEquals(2, leaderByMajority(ALL, all[0], all[1]));
+        assertEquals(3, leaderByMajority(ALL, all[0], all[2]));
+        assertEquals(-1, leaderByMajority(ALL, all[1]));
+        assertEquals(-1, leaderByMajority(state(A, List.of(A, B, C), List.of()), all));
+        assertEquals(-1, leaderByMajority(state(A, List.of(A, B, C), List.of(), Durability.FSYNCING), all));
+
+        PartitionState next = compare(ALL, all[1], all[2]).byMajority().orElseThrow();
+
+        assertEquals(List.of(A, C), next.elr());
+        assertEquals(RecordLoss.NONE, next.loss());
+    }
+
+    @Test
+    void shouldCountAFormerMemberButNeverElectIt() {
+        assertEquals(2, leaderByMajority(WITHOUT_C, rebooted(B, 5), rebooted(C, 9)));
+        assertEquals(2, leaderByMajority(WITHOUT_C, rebooted(B, 5), rebooted(C, 0)));
+    }
+
+    @Test
+    void shouldNotCountANewCorruptOrUnreportedLog() {
+        assertEquals(-1, leaderByMajority(ALL, rebooted(B, 5), restarted(C, 31, 0, 0)));
+        assertEquals(-1, leaderByMajority(WITHOUT_C, rebooted(B, 5), restarted(C, 31, 0, 0)));
+        BrokerRegistration[] both = {rebooted(B, 5), rebooted(C, 5)};
+        ends.put(new Replica(3, 31), LogEnd.CORRUPT);
+        assertEquals(-1, leaderByMajority(ALL, both));
+        ends.remove(new Replica(3, 31));
+        assertEquals(-1, leaderByMajority(ALL, both));
+    }
+
+    @Test
+    void shouldNotSettleForAMajorityOnEvidenceOfARestore() {
+        BrokerRegistration[] withCopy = {restarted(A, 10, 11, 5), rebooted(B, 5), rebooted(C, 5)};
+        assertEquals(-1, leaderByMajority(WITHOUT_C, withCopy));
+
+        BrokerRegistration[] both = {rebooted(B, 5), rebooted(C, 9)};
+        ends.put(new Replica(3, 31), new LogEnd(4, 9, 5));
+        assertEquals(2, leaderByMajority(WITHOUT_C, both));
+        ends.put(new Replica(3, 31), new LogEnd(4, 9, 6));
+        assertEquals(-1, leaderByMajority(WITHOUT_C, both));
+    }
+
+    @Test
+    void shouldIgnoreAHighWatermarkFromBeforeADeclaredLoss() {
+        PartitionState afterLoss = WITHOUT_C.withUncleanLeader(A).withIsr(List.of(A, B), List.of());
+        BrokerRegistration[] both = {rebooted(B, 5), rebooted(C, 9)};
+        ends.put(new Replica(3, 31), new LogEnd(afterLoss.leaderEpoch() - 1, 9, 9));
+
+        assertEquals(2, leaderByMajority(afterLoss, both));
+    }
+
+    private int leaderByMajority(PartitionState state, BrokerRegistration... registered) {
+        return compare(state, registered)
+                .byMajority()
+                .map(next -> next.leader().broker())
+                .orElse(-1);
+    }
+
     private BrokerRegistration rebooted(Replica entry, long end) {
         return restarted(entry, entry.incarnation(), 0, end);
     }

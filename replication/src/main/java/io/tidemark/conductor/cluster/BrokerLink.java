@@ -235,7 +235,8 @@ public final class BrokerLink implements ConnectionHandler {
                 context.logEnd(
                         new PartitionId(new UUID(end.topicIdHigh(), end.topicIdLow()), end.partition()),
                         new Replica(broker.broker(), broker.incarnation()),
-                        new LogEnd(end.lastEpoch(), end.endOffset()));
+                        // Before version 3, the high watermark decodes as a negative number.
+                        new LogEnd(end.lastEpoch(), end.endOffset(), Math.max(0, end.highWatermark())));
             }
         } else {
             drop(from);

@@ -281,8 +281,8 @@ public final class FakeCluster implements AutoCloseable {
                     final long id = reader.describeBrokerRequest(
                                     frame.buffer(), frame.headerIndex(), frame.headerLength())
                             .correlationId();
-                    writer.describeBrokerReply()
-                            .correlationId(id)
+                    var reply = writer.describeBrokerReply();
+                    reply.correlationId(id)
                             .code((short) 0)
                             .brokerId(broker)
                             .incarnation(1)
@@ -290,6 +290,7 @@ public final class FakeCluster implements AutoCloseable {
                             .next()
                             .value(broker * 10L)
                             .name("acks.sent");
+                    reply.ensembleMembers("");
                     connection.send(writer.buffer(), 0, writer.length());
                 }
                 case GroupRequestDecoder.TEMPLATE_ID -> ignoredTemplates.add(frame.templateId());

@@ -150,9 +150,10 @@ class StatePublisherTest implements BrokerLink.Context {
                 .topicIdLow(Records.TOPIC.topicId().getLeastSignificantBits())
                 .partition(5)
                 .lastEpoch(7)
-                .endOffset(70);
+                .endOffset(70)
+                .highWatermark(60);
         connection.receive(writer.copy());
-        assertEquals(List.of("2@1:5 " + new LogEnd(7, 70)), ends);
+        assertEquals(List.of("2@1:5 " + new LogEnd(7, 70, 60)), ends);
         publisher.publish(partition(5, 0).id());
         pass(Duration.ofMillis(1));
         assertEquals(List.of(), asked(connection));

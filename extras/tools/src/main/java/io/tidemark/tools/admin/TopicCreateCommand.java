@@ -18,7 +18,8 @@ final class TopicCreateCommand extends ClientCommand implements Runnable {
     static final String SETTINGS = "retention.ms, retention.bytes (-1 for no limit), cleanup.policy (delete, compact, "
             + "compact,delete or none), delete.retention.ms, min.cleanable.dirty.ratio, min.compaction.lag.ms, "
             + "max.compaction.lag.ms, segment.bytes, segment.ms, unclean.leader.election.enable (true or false), "
-            + "max.message.bytes, message.timestamp.type, flush.ms, or another topic key of Kafka. "
+            + "recovery.quorum (all or majority), max.message.bytes, message.timestamp.type, flush.ms, "
+            + "or another topic key of Kafka. "
             + "Durations and sizes take units, such as 7d or 1GiB. May be repeated.";
 
     @Parameters(paramLabel = "NAME", description = "The name of the topic.")

@@ -24,6 +24,7 @@ final class TopicSettings {
         defaults.keySet().retainAll(List.of(TopicConfig.MAX_MESSAGE_BYTES, TopicConfig.TIMESTAMP_TYPE));
         defaults.put(TopicConfig.CLEANUP_POLICY, TopicConfig.DELETE);
         defaults.put(TopicConfig.UNCLEAN_ELECTION, "false");
+        defaults.put(TopicConfig.RECOVERY_QUORUM, TopicConfig.ALL);
         defaults.put(TopicConfig.RETENTION_MS, limit(log.retentionAge()));
         defaults.put(TopicConfig.RETENTION_BYTES, limit(log.retentionBytes()));
         defaults.put(TopicConfig.SEGMENT_BYTES, limit(log.segmentBytes()));
