@@ -92,6 +92,18 @@ class DirectoryLockTest {
         }
     }
 
+    @Test
+    void shouldLeakNoDescriptorsAfterFlushes() throws IOException {
+        final long before = descriptors();
+        for (int i = 0; i < 40; i++) {
+            try (Log log = Log.open(root)) {
+                log.flush(log.append(new byte[1]) + 1);
+                log.append(new byte[1]);
+            }
+        }
+        assertTrue(descriptors() < before + 30);
+    }
+
     private static long descriptors() throws IOException {
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
             return files.count();

@@ -57,6 +57,8 @@ public final class LowerBounds {
     private boolean isDurable;
 
     private boolean isTrimmed;
+    /** Open from a flush until {@link #closeFile}, because opening it would add a fifth to the time of a fast fsync. */
+    private @Nullable FileHandle kept;
 
     private LowerBounds(FileSystem fileSystem, @Nullable Path path) {
         this.fileSystem = fileSystem;
@@ -108,16 +110,44 @@ public final class LowerBounds {
     /** Raises a bound without an fsync. A failure leaves the file behind, which is safe. */
     public void raise(Bound bound, long value) {
         if (path != null) {
-            raise(path, bound, value);
+            raise(path, bound, value, false);
         }
     }
 
-    private synchronized void raise(Path file, Bound bound, long value) {
+    /** Raises the flushed offset as {@link #raise} does, and leaves the file open for the next call. */
+    public void raiseFlushedOffset(long offset) {
+        if (path != null) {
+            raise(path, Bound.FLUSHED_OFFSET, offset, true);
+        }
+    }
+
+    /** Closes the file if {@link #raiseFlushedOffset} has left it open. */
+    public synchronized void closeFile() {
+        final FileHandle handle = kept;
+        kept = null;
+        try {
+            if (handle != null) {
+                handle.close();
+            }
+        } catch (final IOException e) {
+            isTrimmed = false;
+        }
+    }
+
+    private synchronized void raise(Path file, Bound bound, long value, boolean keepsOpen) {
         if (value > values[slot(bound)]) {
             values[slot(bound)] = value;
             try {
-                write(file, false);
+                if (keepsOpen) {
+                    if (kept == null) {
+                        kept = fileSystem.open(file, OpenMode.CREATE);
+                    }
+                    writeTo(kept);
+                } else {
+                    write(file, false);
+                }
             } catch (final IOException e) {
+                closeFile();
                 isTrimmed = false;
             }
         }
@@ -159,20 +189,11 @@ public final class LowerBounds {
         }
     }
 
+    /** Opens the file by its path again, in case it has been replaced. */
     private void write(Path file, boolean isForced) throws IOException {
-        final StringBuilder text = new StringBuilder("version=1\n");
-        for (int i = 0; i < BOUNDS.length; i++) {
-            final String digits = Long.toString(values[i]);
-            text.append(BOUNDS[i].key).append('=');
-            text.append("0".repeat(DIGITS - digits.length())).append(digits).append('\n');
-        }
-        final byte[] bytes = SmallFile.sealed(text.toString()).getBytes(StandardCharsets.UTF_8);
+        closeFile();
         try (FileHandle handle = fileSystem.open(file, OpenMode.CREATE)) {
-            handle.write(ByteBuffer.wrap(bytes), 0);
-            if (!isTrimmed) {
-                handle.truncate(bytes.length);
-                isTrimmed = true;
-            }
+            writeTo(handle);
             if (isForced) {
                 handle.force();
             }
@@ -180,6 +201,21 @@ public final class LowerBounds {
         if (isForced && !isDurable) {
             fileSystem.syncDirectory(SmallFile.parentOf(file));
             isDurable = true;
+        }
+    }
+
+    private void writeTo(FileHandle handle) throws IOException {
+        final StringBuilder text = new StringBuilder("version=1\n");
+        for (int i = 0; i < BOUNDS.length; i++) {
+            final String digits = Long.toString(values[i]);
+            text.append(BOUNDS[i].key).append('=');
+            text.append("0".repeat(DIGITS - digits.length())).append(digits).append('\n');
+        }
+        final byte[] bytes = SmallFile.sealed(text.toString()).getBytes(StandardCharsets.UTF_8);
+        handle.write(ByteBuffer.wrap(bytes), 0);
+        if (!isTrimmed) {
+            handle.truncate(bytes.length);
+            isTrimmed = true;
         }
     }
 }

@@ -246,6 +246,7 @@ public final class LogFlusher {
     void retireAll() throws IOException {
         appender.abandon();
         state.fileCheck().end();
+        state.bounds().closeFile();
         final SegmentWriter writer = state.writer();
         if (writer != null) {
             writer.abandon();

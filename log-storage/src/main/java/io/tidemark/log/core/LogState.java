@@ -359,7 +359,10 @@ public final class LogState {
     void setFlushedOffset(long flushedOffset) {
         if (flushedOffset > this.flushedOffset) {
             // First, so that no flush returns without it.
-            bounds.raise(LowerBounds.Bound.FLUSHED_OFFSET, flushedOffset);
+            bounds.raiseFlushedOffset(flushedOffset);
+        }
+        if (writer() == null || isClosed()) {
+            bounds.closeFile();
         }
         this.flushedOffset = flushedOffset;
         signal.published();
