@@ -174,7 +174,7 @@ class AllocationTest {
                 .checkpointInterval(Duration.ZERO)
                 .build();
         final LogConfig config = LogConfig.builder().segmentBytes(1 << 20).build();
-        // The clock stands still, because the periodic check of the files allocates their names and attributes.
+        // The clock does not advance, because the periodic check of the files allocates their names and attributes.
         try (LogStore store = LogStore.open(directory, settings, new SystemFileSystem(), () -> 0, () -> 0)) {
             for (int i = 0; i < 5; i++) {
                 final Log log = store.openLog(new TopicPartition("orders", i), new UUID(1, 1), config);

@@ -33,6 +33,8 @@ final class SampleLog {
             .indexIntervalBytes(200)
             .build();
 
+    private static final LogStoreConfig STORE_CONFIG = LogStoreConfig.defaults();
+
     enum Stop {
         CLOSE,
         KILL,
@@ -173,7 +175,7 @@ final class SampleLog {
     }
 
     LogStore store(FileSystem disk) {
-        return LogStore.open(DIRECTORY, LogStoreConfig.defaults(), disk, () -> 5000L, () -> nanos);
+        return LogStore.open(DIRECTORY, STORE_CONFIG, disk, () -> 5000L, () -> nanos);
     }
 
     static Log open(LogStore store, LogConfig config) {

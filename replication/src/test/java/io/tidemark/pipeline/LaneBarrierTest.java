@@ -18,7 +18,7 @@ import java.util.stream.LongStream;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** R22. The clock stands still in {@link LaneCluster#run}, so a reply after it has waited for no timer. */
+/** R22. {@link LaneCluster#run} does not advance the clock, so a reply after it has waited for no timer. */
 class LaneBarrierTest extends LaneFixture {
     private static final int WAITING_MAX = 400;
 
