@@ -3,6 +3,7 @@ package io.tidemark.statemachine;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetOutOfRangeException;
+import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.statemachine.core.Replica;
@@ -118,6 +119,9 @@ final class SnapshotLoader implements AutoCloseable {
             checkRunning.run();
             try {
                 fetched.addAll(consumer.poll(POLL));
+            } catch (RecordsLostException e) {
+                LOG.warn("state machine {} skips lost chunks: {}", host.settings.name(), e.getMessage());
+                consumer.seek(partition, e.toOffset());
             } catch (TidemarkException e) {
                 if (e.reason() != ErrorCode.CORRUPT_BATCH) {
                     throw e;

@@ -56,6 +56,11 @@ final class Cluster implements AutoCloseable {
         sessions.remove(id).close();
     }
 
+    void stop(int id) {
+        brokers.remove(id).close();
+        sessions.remove(id).close();
+    }
+
     static long startOffset(Client client, String topic) {
         final TopicPartition partition = new TopicPartition(topic, 0);
         try (Consumer consumer = client.consumer()) {
