@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Producer;
 import io.tidemark.log.Log;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,6 +50,7 @@ class LogSalvageCommandTest {
         CommandRun real = run(steps.get(1));
         assertEquals(0, real.exitCode(), real.describe());
         assertTrue(real.outLines().containsAll(List.of(lost, "kept " + original)), real.describe());
+        assertFalse(real.err().contains("elect-unclean"), real.describe());
         assertEquals(corrupt, Files.readString(original, ISO_8859_1));
 
         assertEquals(0, run(steps.get(0)).exitCode());
@@ -55,6 +59,26 @@ class LogSalvageCommandTest {
         }
         CommandRun verify = run("log verify DIR");
         assertEquals(0, verify.exitCode(), verify.describe());
+    }
+
+    @Test
+    void shouldSayHowABrokersLastCopyServesAgain() throws IOException {
+        try (Broker broker = Broker.start(BrokerConfig.builder()
+                        .brokerId(1)
+                        .dataDirectory(root)
+                        .coordination("local:")
+                        .build());
+                Producer producer = broker.client().producer()) {
+            broker.client().admin().createTopic("orders", 1, 1);
+            producer.send("orders", null, "plums".getBytes(ISO_8859_1)).join();
+        }
+        Path segment = root.resolve("orders-0/00000000000000000000.log");
+        Files.writeString(segment, Files.readString(segment, ISO_8859_1).replace("plums", "plugs"), ISO_8859_1);
+
+        CommandRun run = run("log salvage DIR/orders-0");
+
+        assertEquals(0, run.exitCode(), run.describe());
+        assertTrue(run.err().contains("tidemark topic elect-unclean TOPIC --accept-loss"), run.describe());
     }
 
     @Test

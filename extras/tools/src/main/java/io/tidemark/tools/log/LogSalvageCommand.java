@@ -5,6 +5,7 @@ import io.tidemark.log.SalvageProgress;
 import io.tidemark.log.SalvageReport;
 import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.cli.Subcommand;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -24,6 +25,9 @@ import picocli.CommandLine.Parameters;
 final class LogSalvageCommand extends Subcommand implements Callable<Integer> {
     /** Smaller logs are checked in a moment. */
     private static final long PROGRESS_BYTES_MIN = 64 << 20;
+
+    /** Only the data directory of a broker has this file. */
+    private static final String BROKERS_FILE = "tidemark.metadata-checkpoint";
 
     @Parameters(
             paramLabel = "DIR",
@@ -47,7 +51,16 @@ final class LogSalvageCommand extends Subcommand implements Callable<Integer> {
         report.originals().forEach(file -> out().println(SafeText.escape("kept " + file)));
         out().println("total problems=" + report.problems().size() + " lostOffsets=" + report.lostOffsets()
                 + (dryRun ? " (dry run)" : ""));
+        if (!dryRun && report.lostOffsets() > 0 && isInBrokersDirectory()) {
+            err().println("the broker no longer counts as having every record: after its start, each partition of"
+                    + " which it has the last copy is offline until you run"
+                    + " tidemark topic elect-unclean TOPIC --accept-loss");
+        }
         return dryRun && !report.isIntact() ? 1 : 0;
+    }
+
+    private boolean isInBrokersDirectory() {
+        return Files.exists(path.toAbsolutePath().normalize().resolveSibling(BROKERS_FILE));
     }
 
     private void show(long checkedBytes, long totalBytes) {
