@@ -1,10 +1,12 @@
 package io.tidemark.controller;
 
 import io.tidemark.image.GrowthScope;
+import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import java.util.List;
+import java.util.Map;
 
 /**
  * What the fsynced topics require of the groups topic, so that a committed offset is as durable as the records.
@@ -14,9 +16,10 @@ import java.util.List;
  *
  * @param minIsr the highest effective min ISR of a fsynced partition
  * @param replicas the most replicas that a fsynced partition has
+ * @param usesMajority whether a fsynced topic recovers with a majority, which its groups must then do too
  */
-record GroupsDurability(boolean isFsynced, int minIsr, int replicas) {
-    static final GroupsDurability NONE = new GroupsDurability(false, 1, 1);
+record GroupsDurability(boolean isFsynced, int minIsr, int replicas, boolean usesMajority) {
+    static final GroupsDurability NONE = new GroupsDurability(false, 1, 1, false);
 
     /** Returns the requirements of a fsynced topic with these partitions. */
     static GroupsDurability of(TopicState topic, List<PartitionState> partitions) {
@@ -24,12 +27,16 @@ record GroupsDurability(boolean isFsynced, int minIsr, int replicas) {
                 .mapToInt(state -> state.assignment().size())
                 .max()
                 .orElse(1);
-        return new GroupsDurability(true, Math.min(topic.minIsr(), most), most);
+        return new GroupsDurability(
+                true, Math.min(topic.minIsrOf(most), most), most, topic.config().recoversWithMajority());
     }
 
     GroupsDurability and(GroupsDurability other) {
         return new GroupsDurability(
-                isFsynced || other.isFsynced, Math.max(minIsr, other.minIsr), Math.max(replicas, other.replicas));
+                isFsynced || other.isFsynced,
+                Math.max(minIsr, other.minIsr),
+                Math.max(replicas, other.replicas),
+                usesMajority || other.usesMajority);
     }
 
     /**
@@ -45,6 +52,10 @@ record GroupsDurability(boolean isFsynced, int minIsr, int replicas) {
         if (!isFsynced || !topic.isInternal()) {
             return topic;
         }
-        return topic.with(Math.max(topic.minIsr(), minIsrOfGroups()), Durability.FSYNCED, topic.config());
+        TopicConfig config = topic.config();
+        if (usesMajority && !config.asSet().containsKey(TopicConfig.RECOVERY_QUORUM)) {
+            config = config.with(Map.of(TopicConfig.RECOVERY_QUORUM, TopicConfig.MAJORITY));
+        }
+        return topic.with(Math.max(topic.minIsr(), minIsrOfGroups()), Durability.FSYNCED, config);
     }
 }

@@ -46,9 +46,11 @@ final class CommitDurability {
             if (own.durability() != Durability.FSYNCED) {
                 return notFsynced(topic);
             }
-            if (own.isr().size() < topic.minIsr() && own.isr().size() < replicas(topic, offset.partition(), image)) {
+            int replicas = replicas(topic, offset.partition(), image);
+            int minIsr = Math.min(topic.minIsrOf(replicas), replicas);
+            if (own.isr().size() < minIsr) {
                 return "too few replicas are in sync for the offsets of a fsynced topic (topic=" + topic.name()
-                        + ", minIsr=" + topic.minIsr() + ", inSync=" + own.isr().size()
+                        + ", minIsr=" + minIsr + ", inSync=" + own.isr().size()
                         + "); start the missing brokers, or lower that topic's min.isr";
             }
         }

@@ -97,6 +97,24 @@ class ConsumerGroupsTest {
         return consumer;
     }
 
+    @Test
+    void shouldFsyncCommitsFromTheFirstFsyncedTopicOn(@TempDir Path root) throws Exception {
+        try (KafkaFixture own = KafkaFixture.start(root, 1);
+                Admin client = Admin.create(own.properties("retry.backoff.ms", 10))) {
+            client.listConsumerGroupOffsets("g").all().get();
+            NewTopic topic = new NewTopic("t", 1, (short) 1).configs(Map.of("flush.messages", "1"));
+            client.createTopics(List.of(topic)).all().get();
+            client.alterConsumerGroupOffsets("g", Map.of(FIRST, new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
+            var partitions =
+                    own.client().admin().describeInternalTopics().get(0).partitions();
+            assertEquals(
+                    io.tidemark.client.NewTopic.Durability.FSYNCED,
+                    partitions.get(GroupsTopic.partitionOf("g")).durability());
+        }
+    }
+
     private static void awaitShares(KafkaConsumer<?, ?>... consumers) {
         await("equal assignments", () -> {
             Stream.of(consumers).forEach(consumer -> consumer.poll(POLL));

@@ -4,8 +4,11 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.broker.internal.ClusterSample;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
+import io.tidemark.image.VersionedState;
 import io.tidemark.metrics.internal.Traffic;
+import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -40,8 +43,17 @@ record TopicStatus(TopicSettings settings, Map<PartitionId, Long> sizes, Map<UUI
         json.writeBooleanField("internal", topic.isInternal());
         json.writeNumberField("partitions", topic.partitions());
         json.writeNumberField("replicationFactor", replicationFactor(topic, image));
-        json.writeNumberField("minIsr", topic.minIsr());
-        json.writeStringField("durability", topic.durability().name());
+        // The controller raises the groups topic's partitions above its own settings.
+        Optional<PartitionState> raised = image.partition(new PartitionId(topic.topicId(), 0))
+                .filter(known -> topic.isInternal())
+                .map(VersionedState::state);
+        json.writeNumberField("minIsr", raised.map(PartitionState::minIsr).orElse(topic.minIsr()));
+        json.writeStringField(
+                "durability",
+                raised.map(PartitionState::durability)
+                        .filter(Durability.FSYNCED::equals)
+                        .orElse(topic.durability())
+                        .name());
         Json.strings(json, "settings", settings.of(topic));
         Json.values(json, "unusedSettings", settings.unusedBy(topic));
         Traffic.Counts counts = traffic.getOrDefault(topic.topicId(), Traffic.Counts.NONE);
