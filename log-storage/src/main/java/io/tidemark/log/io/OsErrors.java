@@ -8,11 +8,13 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes a lack of space or descriptors. Java exposes no errno and the message is localized, so the file system is
- * examined after the failure. Free space alone is no evidence: it shows neither quotas, inodes nor btrfs metadata, and
- * may have been freed since. Other causes are ruled out instead. A failed fsync is never classified.
+ * Recognizes a lack of space or descriptors. Java exposes no errno, only its text. Where that is translated, the file
+ * system is examined after the failure. Free space alone is no evidence: it shows neither quotas, inodes nor btrfs
+ * metadata, and may have been freed since. Other causes are ruled out instead. A failed fsync is never classified.
  */
 final class OsErrors {
     static final boolean IS_WINDOWS = File.separatorChar == '\\';
@@ -21,6 +23,10 @@ final class OsErrors {
     private static final int OPEN_ATTEMPTS = 16;
 
     private static final long NEARLY_FULL_BYTES = 1 << 20;
+    private static final int PATH_TOO_LONG = 5000;
+
+    /** The texts of ENOSPC, EDQUOT and EFBIG in glibc, musl and the BSDs. */
+    private static final Pattern NO_SPACE = Pattern.compile("No space left on device|[Qq]uota exceeded|File too large");
 
     /** A call that needs a descriptor and has no effect if it fails. */
     @FunctionalInterface
@@ -58,7 +64,7 @@ final class OsErrors {
 
     /** Classifies a failed write. A read-only or shut down file system also rejects an open for writing. */
     static IOException ofWrite(Path file, IOException e) {
-        if (e.getClass() != IOException.class || e.getCause() != null) {
+        if (e.getClass() != IOException.class || e.getCause() != null || !mayLackSpace(file, e)) {
             return e;
         }
         try {
@@ -71,13 +77,10 @@ final class OsErrors {
 
     /** Classifies a failure to create an entry: with a valid, unused name in a writable directory, space is lacking. */
     static IOException ofCreate(Path path, IOException e) {
-        if (!isUnspecific(e) || !Files.notExists(path)) {
+        if (!isUnspecific(e) || !Files.notExists(path) || !mayLackSpace(path, e)) {
             return e;
         }
-        Path parent = path.toAbsolutePath().getParent();
-        while (parent != null && Files.notExists(parent)) {
-            parent = parent.getParent();
-        }
+        final Path parent = existingParent(path);
         return parent != null
                         && Files.isDirectory(parent)
                         && Files.isWritable(parent)
@@ -94,8 +97,50 @@ final class OsErrors {
                         && Files.isRegularFile(target)
                         && Files.isWritable(target)
                         && target.toFile().getUsableSpace() < NEARLY_FULL_BYTES
+                        && mayLackSpace(target, e)
                 ? noSpace(target, e)
                 : ofCreate(target, e);
+    }
+
+    /**
+     * Rules out a failed disk. Permissions do not: ext4 calls its files writable after an error has made it read-only.
+     */
+    private static boolean mayLackSpace(Path path, IOException e) {
+        if (IS_WINDOWS || NO_SPACE.matcher(reasonOf(e)).find()) {
+            return true;
+        }
+        final Path parent = existingParent(path);
+        if (parent == null || areReasonsEnglish()) {
+            return false;
+        }
+        try {
+            // This change needs no space, except on a copy-on-write file system.
+            Files.setLastModifiedTime(parent, Files.getLastModifiedTime(parent));
+            return true;
+        } catch (final IOException probe) {
+            return !reasonOf(probe).equals(reasonOf(e)) || parent.toFile().getUsableSpace() < NEARLY_FULL_BYTES;
+        }
+    }
+
+    private static boolean areReasonsEnglish() {
+        try {
+            Files.size(Path.of("/" + "x".repeat(PATH_TOO_LONG)));
+            return false;
+        } catch (final IOException e) {
+            return reasonOf(e).endsWith("name too long");
+        }
+    }
+
+    private static String reasonOf(IOException e) {
+        return String.valueOf(e instanceof FileSystemException withFile ? withFile.getReason() : e.getMessage());
+    }
+
+    private static @Nullable Path existingParent(Path path) {
+        Path parent = path.toAbsolutePath().getParent();
+        while (parent != null && Files.notExists(parent)) {
+            parent = parent.getParent();
+        }
+        return parent;
     }
 
     /** Whether the JDK has no subclass for the errno. */
