@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
+import io.tidemark.broker.internal.DiskProbe;
 import io.tidemark.broker.internal.FlushAgent;
 import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.broker.internal.ProtocolListenerProvider;
@@ -14,6 +15,7 @@ import io.tidemark.image.Endpoint;
 import io.tidemark.log.JvmFlags;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
 import io.tidemark.pipeline.LaneProxy;
@@ -397,6 +399,9 @@ final class BrokerLifecycle {
         }
         ThreadParker parker = new ThreadParker();
         created.maintenance().wakeUp(parker::wakeUp);
+        DiskProbe probe =
+                new DiskProbe(new SystemFileSystem(), config.dataDirectory(), nanoClock.nanoTime(), this::fail);
+        created.maintenance().eachCycle(probe::onTime);
         maintenanceThread = AgentThread.start(
                 threadName("maintenance"),
                 created.maintenance(),

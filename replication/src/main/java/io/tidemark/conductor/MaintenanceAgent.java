@@ -65,6 +65,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private LongConsumer eachCycle = nowNs -> {};
     private long nextCheckpointNs;
     private boolean isCheckpointFailing;
+    private long upkeeps;
+    private volatile long runningUpkeep;
 
     private volatile Optional<String> clusterId;
     private volatile long controllerEpoch;
@@ -118,7 +120,24 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         if (count < COMMANDS_PER_CYCLE) {
             count += replicaMetadata.writeNext();
         }
-        count += store.maintain();
+        runningUpkeep = ++upkeeps;
+        try {
+            return count + upkeep();
+        } finally {
+            runningUpkeep = 0;
+        }
+    }
+
+    /**
+     * Identifies the round of periodic work that is running, for stall detection; 0 if there is none. Commands do not
+     * count, because the recovery of a log can take any time.
+     */
+    long runningUpkeep() {
+        return runningUpkeep;
+    }
+
+    private int upkeep() {
+        int count = store.maintain();
         long nowNs = nanoClock.nanoTime();
         eachCycle.accept(nowNs);
         if (nextCheckpointNs - nowNs <= 0) {
@@ -159,10 +178,11 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                 isCheckpointFailing = true;
                 LOG.warn(
                         "Broker {} cannot write its checkpoints and retries every {} s; the next start may "
-                                + "take longer: {}",
+                                + "take longer: {}; cause={}",
                         brokerId,
                         TimeUnit.NANOSECONDS.toSeconds(CHECKPOINT_INTERVAL_NS),
-                        String.valueOf(failure.getMessage()));
+                        String.valueOf(failure.getMessage()),
+                        String.valueOf(failure.getCause()));
             }
         }
     }

@@ -43,6 +43,11 @@ final class Watchdog {
         lastProgress = -1;
     }
 
+    /** Like {@link #isStalled}, if the progress is the number of the call that is running, or 0 between calls. */
+    boolean isCallStalled(long nowNs) {
+        return isStalled(nowNs) && lastProgress != 0;
+    }
+
     /** Must be called many times per timeout. */
     boolean isStalled(long nowNs) {
         long current = progress.getAsLong();

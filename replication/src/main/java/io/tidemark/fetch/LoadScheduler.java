@@ -49,7 +49,7 @@ public final class LoadScheduler {
     /** A source's loads by key. The first may be running. */
     private record LoadQueue(Source source, Map<Object, Load> loads) {}
 
-    private record Running(LoadQueue queue, Object key, Load load, long startNs) {}
+    private record Running(LoadQueue queue, Object key, Load load, long startNs, long number) {}
 
     private final Executor threads;
     private final Runnable wakeUp;
@@ -61,6 +61,8 @@ public final class LoadScheduler {
 
     private final List<Running> running = new ArrayList<>(RUNNING_MAX);
     private volatile boolean hasResults;
+    private volatile long oldestRunning;
+    private long started;
     private int nextKind;
     private @Nullable Load reportedSlow;
 
@@ -111,6 +113,11 @@ public final class LoadScheduler {
         return hasResults;
     }
 
+    /** Returns a number that identifies the oldest running load, or 0 if there is none. Thread-safe. */
+    public long oldestRunning() {
+        return oldestRunning;
+    }
+
     /** Completes the loads that have run, starts the next ones, and returns the number completed. */
     public int poll() {
         if (!hasResults) {
@@ -137,7 +144,9 @@ public final class LoadScheduler {
     private @Nullable Running takeResult() {
         for (int i = 0; i < running.size(); i++) {
             if (running.get(i).load.hasRun()) {
-                return running.remove(i);
+                Running finished = running.remove(i);
+                oldestRunning = running.isEmpty() ? 0 : running.get(0).number;
+                return finished;
             }
         }
         return null;
@@ -225,7 +234,8 @@ public final class LoadScheduler {
         Map.Entry<Object, Load> first = queue.loads.entrySet().iterator().next();
         Load load = first.getValue();
         Runnable task = () -> execute(load);
-        running.add(new Running(queue, first.getKey(), load, nowNs()));
+        running.add(new Running(queue, first.getKey(), load, nowNs(), ++started));
+        oldestRunning = running.get(0).number;
         try {
             threads.execute(task);
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {

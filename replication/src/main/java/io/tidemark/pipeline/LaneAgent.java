@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
@@ -30,6 +31,7 @@ public final class LaneAgent implements Agent {
     private final AtomicBoolean closed = new AtomicBoolean();
     private Executor loaders = Runnable::run;
     private @Nullable Lane lane;
+    private volatile @Nullable LoadScheduler loads;
 
     /** The proxy accepts events immediately; the transport opens in {@link #onStart}. */
     public LaneAgent(LaneContext context) {
@@ -51,6 +53,12 @@ public final class LaneAgent implements Agent {
     /** Sets the threads that load cold pages; without them, the lane does. Call before the agent starts. */
     public void loadOn(Executor threads) {
         loaders = threads;
+    }
+
+    /** Identifies the read that has waited longest for the disk, for stall detection; 0 if none waits. Any thread. */
+    public long oldestLoad() {
+        LoadScheduler current = loads;
+        return current == null ? 0 : current.oldestRunning();
     }
 
     /** Thread-safe, and does not wait for the lane. {@code led} has the partitions that the broker leads. */
@@ -93,6 +101,7 @@ public final class LaneAgent implements Agent {
             Lane newLane = new Lane(context, ring, transport, sync, loaders);
             InetSocketAddress bound = newLane.listen();
             lane = newLane;
+            loads = newLane.loads;
             address.complete(bound);
         } catch (RuntimeException | Error e) {
             waker.detach();
@@ -133,6 +142,7 @@ public final class LaneAgent implements Agent {
             ring.stop();
             Lane current = lane;
             lane = null;
+            loads = null;
             if (current != null) {
                 current.close();
             }

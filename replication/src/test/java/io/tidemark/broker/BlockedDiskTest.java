@@ -22,7 +22,9 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -45,7 +47,7 @@ class BlockedDiskTest {
     private Path index;
 
     @BeforeEach
-    void start() throws IOException, InterruptedException {
+    void start(TestInfo test) throws IOException, InterruptedException {
         cluster = new Cluster(root);
         try (Client client = startBroker().client()) {
             client.admin().createTopic("t", 2, 1);
@@ -53,6 +55,9 @@ class BlockedDiskTest {
         }
         cluster.close(1);
         cluster.closeTimeout(Duration.ofSeconds(1));
+        if (test.getTags().contains("shortSession")) {
+            cluster.sessionTtl(Cluster.SHORT_TTL);
+        }
         startBroker();
         index = cluster.directory(1).resolve("t-0").resolve("00000000000000000002.index");
         Files.delete(index);
@@ -120,6 +125,24 @@ class BlockedDiskTest {
 
             unblock();
             assertEquals(FIRST, read(cold, 2 * RECORDS - FIRST).get(0).offset());
+        }
+    }
+
+    @Test
+    @Tag("shortSession")
+    void shouldResignUntilTheBlockedReadEnds() throws IOException {
+        Broker broker = cluster.broker(1);
+        try (Client client = Client.connect(broker.address());
+                Consumer cold = consumer(client, P0)) {
+            awaitBlocked(cold);
+
+            Cluster.await("the stall", () -> broker.state().reason().contains("a read from the disk"));
+            Cluster.await(
+                    "no registration", () -> cluster.registrations().entries().isEmpty());
+            assertFalse(broker.state().isRunning());
+
+            unblock();
+            assertEquals(FIRST, read(cold, RECORDS - FIRST).get(0).offset());
         }
     }
 

@@ -13,7 +13,7 @@ public enum MetricName {
     BROKER_FAILED(GAUGE, "1 if the broker has failed permanently"),
     REPLICAS_BROKEN(GAUGE, "Replicas that are offline because their log failed"),
     PARTITIONS_FAILED(COUNTER, "Times that a log failure took a replica offline"),
-    LANE_STALLS(COUNTER, "Times that a lane or an fsync stalled beyond the session TTL"),
+    LANE_STALLS(COUNTER, "Times that a lane or its disk stalled beyond the session TTL"),
     CONDUCTOR_STALLS(COUNTER, "Times that the conductor stalled, or the host stopped calling invoke()"),
     CONDUCTOR_DROPPED(COUNTER, "Internal requests dropped because the conductor's queue was full"),
 
