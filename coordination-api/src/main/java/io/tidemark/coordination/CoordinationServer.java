@@ -2,6 +2,7 @@ package io.tidemark.coordination;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -39,6 +40,19 @@ public interface CoordinationServer extends AutoCloseable {
 
     /** Describes what the member needs to reach a quorum, for an operator. */
     String waitingFor();
+
+    /**
+     * Returns the current members, with their states as this member knows them; only the leader knows all. Never
+     * blocks. By default empty.
+     */
+    default List<EnsembleMember> members() {
+        return List.of();
+    }
+
+    /** Returns whether the member belongs to a quorum that serves a client. Never blocks. By default true. */
+    default boolean hasSessions() {
+        return true;
+    }
 
     /** Stops the member and waits a bounded time for its threads. Idempotent. Keeps the interrupt flag. */
     @Override

@@ -7,6 +7,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.Endpoint;
 import io.tidemark.metrics.Metric;
 import io.tidemark.security.Principal;
@@ -196,6 +197,15 @@ public final class Broker implements AutoCloseable {
     /** Returns the URI of the coordination store in use: the configured one, or the target of a live move. */
     public String coordination() {
         return lifecycle.moves().currentUri();
+    }
+
+    /**
+     * Returns the members of the embedded ZooKeeper that the cluster uses, also if this broker runs none. Never blocks.
+     *
+     * @return the members and their states; empty with any other coordination service
+     */
+    public List<EnsembleMember> ensembleMembers() {
+        return lifecycle.ensembleMembers();
     }
 
     /**

@@ -10,6 +10,7 @@ import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.Endpoint;
 import io.tidemark.log.JvmFlags;
@@ -97,11 +98,7 @@ final class BrokerLifecycle {
         checkStart();
         ProtocolListenerProvider kafkaProvider = config.kafkaPort() < 0 ? null : findKafkaModule();
         openSecurity();
-        if (!config.httpListen().isEmpty()) {
-            // Early, so that health checks get a reply during recovery.
-            http = new BrokerHttp(config, monitor::state, SystemDependencies::newThread);
-            http.start();
-        }
+        startHttp();
         InboundLimits limits = SystemDependencies.inboundLimits(config);
         BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits, stores);
         LogStore opened = BrokerAgents.openStore(config, dependencies);
@@ -118,6 +115,7 @@ final class BrokerLifecycle {
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
         Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
         BrokerAgents created = new BrokerAgents(config, opened, coordination, dependencies, monitor);
+        created.ensemble().start(embedded::members);
         agents = created;
         created.memory().addInbound(limits, MemoryDefaults.bytesPerConnection(config.security()));
         metrics = new BrokerMetrics(config, created, nanoClock);
@@ -158,6 +156,14 @@ final class BrokerLifecycle {
             kafka.startServing();
         }
         return created.advertisedPort();
+    }
+
+    /** Runs early, so that health checks get a reply during recovery. */
+    private void startHttp() {
+        if (!config.httpListen().isEmpty()) {
+            http = new BrokerHttp(config, monitor::state, this::ensembleMembers, SystemDependencies::newThread);
+            http.start();
+        }
     }
 
     private ProtocolListenerProvider findKafkaModule() {
@@ -203,6 +209,12 @@ final class BrokerLifecycle {
     Map<String, Long> counters() {
         BrokerAgents current = agents;
         return current == null ? Map.of() : current.counters();
+    }
+
+    /** Thread-safe, also during the start. */
+    List<EnsembleMember> ensembleMembers() {
+        BrokerAgents current = agents;
+        return current == null ? embedded.members() : current.ensemble().members();
     }
 
     BrokerMetrics metrics() {

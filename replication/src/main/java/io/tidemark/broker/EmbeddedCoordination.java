@@ -4,7 +4,9 @@ import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.EnsembleMember;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +22,7 @@ final class EmbeddedCoordination {
     /** The other hosts may start much later. Applies unless the start timeout is set. */
     private static final Duration QUORUM_WAIT = Duration.ofHours(1);
 
-    private @Nullable CoordinationServer server;
+    private volatile @Nullable CoordinationServer server;
 
     /** Starts the member. The data directory must be locked. */
     void start(BrokerConfig config, Consumer<CoordinationException> onFailure) {
@@ -63,6 +65,12 @@ final class EmbeddedCoordination {
      */
     CompletionStage<Void> untilOutage(CompletionStage<Void> step) {
         return server == null ? step : step.acceptEither(server.outage(), done -> {});
+    }
+
+    /** Returns the view of this broker's member, or an empty list. Thread-safe. */
+    List<EnsembleMember> members() {
+        CoordinationServer member = server;
+        return member == null ? List.of() : member.members();
     }
 
     void close() {

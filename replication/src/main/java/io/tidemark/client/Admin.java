@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.log.TopicPartition;
 import java.util.Collection;
 import java.util.List;
@@ -142,7 +143,8 @@ public interface Admin {
     /**
      * Moves all replicas off brokers, including those of internal topics, and retires the brokers. Blocks until then.
      * From the start they get no new replicas, until {@link #cancelDrain} or, once retired, until they start with an
-     * empty data directory. Repeat it after a failure.
+     * empty data directory. Repeat it after a failure. Logs a warning if one of them is among the {@link
+     * #ensembleMembers}, which a drain does not change.
      *
      * @param brokers the broker ids; the brokers may be down
      * @return the moves that were made or, in a dry run, planned
@@ -273,6 +275,17 @@ public interface Admin {
      * @throws TidemarkException if the broker is unknown or does not reply
      */
     Map<String, Long> brokerCounters(int brokerId);
+
+    /**
+     * Asks a broker for the members of the embedded ZooKeeper. The broker need not run one of them.
+     *
+     * @param brokerId the broker id
+     * @return the members and their states; empty with any other coordination service, and from an earlier release
+     * @throws TidemarkException if the broker is unknown or does not reply
+     */
+    default List<EnsembleMember> ensembleMembers(int brokerId) {
+        throw Unimplemented.method(Admin.class, "ensembleMembers", this);
+    }
 
     /**
      * Permanently deletes a partition's records below an offset, and waits until all in-sync replicas have done so.

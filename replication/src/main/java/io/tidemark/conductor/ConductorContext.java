@@ -5,12 +5,14 @@ import io.tidemark.conductor.session.StoreSwitch;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.image.Endpoint;
 import io.tidemark.log.FileNames;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param epochClock used for tombstones, never for leases
  * @param random used for placements, ids and retry jitter
  * @param counters the counters of the lanes
+ * @param ensemble the members of an embedded ZooKeeper
  */
 public record ConductorContext(
         String name,
@@ -40,6 +43,7 @@ public record ConductorContext(
         RandomGenerator random,
         ControllerSettings controller,
         Supplier<Map<String, Long>> counters,
+        Supplier<List<EnsembleMember>> ensemble,
         ConductorObserver observer,
         ReplicationThrottle throttle) {
     /**

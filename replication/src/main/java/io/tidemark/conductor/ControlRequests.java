@@ -7,6 +7,8 @@ import io.tidemark.controller.CreateGroupsTopic;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
+import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.coordination.spi.EnsembleText;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
@@ -92,6 +94,8 @@ final class ControlRequests {
         void confirmFailure(Replica process, Consumer<Boolean> verdict);
 
         Map<String, Long> counters();
+
+        List<EnsembleMember> ensembleMembers();
 
         /** Returns the incarnation, or -1 while unregistered. */
         long incarnation();
@@ -370,7 +374,7 @@ final class ControlRequests {
                 .incarnation(host.incarnation())
                 .countersCount(counters.size());
         counters.forEach((name, value) -> group.next().value(value).name(name));
-        reply.ensembleMembers("");
+        reply.ensembleMembers(EnsembleText.encode(host.ensembleMembers()));
         host.reply(connectionId, writer.copy());
     }
 }

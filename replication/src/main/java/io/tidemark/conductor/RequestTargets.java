@@ -5,6 +5,7 @@ import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.failure.FailureDetector;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.LogEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
@@ -82,6 +83,11 @@ record RequestTargets(
     @Override
     public Map<String, Long> counters() {
         return state.log().counters();
+    }
+
+    @Override
+    public List<EnsembleMember> ensembleMembers() {
+        return state.context().ensemble().get();
     }
 
     @Override

@@ -12,6 +12,8 @@ import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicDefaults;
+import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.coordination.spi.EnsembleText;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.metadata.MetadataJson;
@@ -254,6 +256,7 @@ class ControlRequestsTest implements ControlRequests.Host {
             counters.put(counter.name(), counter.value());
         }
         assertEquals(counters(), counters);
+        assertEquals(ensembleMembers(), EnsembleText.decode(reply.ensembleMembers()));
     }
 
     @Test
@@ -471,6 +474,11 @@ class ControlRequestsTest implements ControlRequests.Host {
     public Map<String, Long> counters() {
         onCall.run();
         return Map.of("a", 1L, "b", 2L);
+    }
+
+    @Override
+    public List<EnsembleMember> ensembleMembers() {
+        return List.of(new EnsembleMember(1, "[::1]:2181", EnsembleMember.State.LEADER));
     }
 
     @Override

@@ -4,6 +4,9 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
+import io.tidemark.coordination.EnsembleMember;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -30,7 +33,7 @@ final class HealthCheck {
     static Supplier<Result> of(ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
         Broker broker = brokers.getIfUnique();
         if (broker != null) {
-            return () -> ofBroker(broker.brokerId(), broker.state());
+            return () -> ofBroker(broker.brokerId(), broker.state(), broker.ensembleMembers());
         }
         Client client = clients.getIfUnique();
         if (client != null) {
@@ -39,14 +42,30 @@ final class HealthCheck {
         return () -> new Result("UNKNOWN", Map.of("reason", "there is no single or primary Broker or Client bean"));
     }
 
-    static Result ofBroker(int brokerId, BrokerState state) {
+    static Result ofBroker(int brokerId, BrokerState state, List<EnsembleMember> members) {
         String status = switch (state.status()) {
             case RUNNING -> "UP";
             case STARTING, FENCED -> "OUT_OF_SERVICE";
             case FAILED, CLOSED -> "DOWN";
         };
-        return new Result(
-                status, Map.of("brokerId", brokerId, "state", state.status().name(), "reason", state.reason()));
+        Map<String, Object> details = new LinkedHashMap<>();
+        details.put("brokerId", brokerId);
+        details.put("state", state.status().name());
+        details.put("reason", state.reason());
+        if (!members.isEmpty()) {
+            details.put(
+                    "ensembleMembers",
+                    members.stream()
+                            .map(member -> Map.of(
+                                    "id",
+                                    member.id(),
+                                    "address",
+                                    member.address(),
+                                    "state",
+                                    member.state().name()))
+                            .toList());
+        }
+        return new Result(status, details);
     }
 
     private Result ofCluster() {

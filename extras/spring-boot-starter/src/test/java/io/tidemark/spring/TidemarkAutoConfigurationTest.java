@@ -16,6 +16,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
+import io.tidemark.coordination.EnsembleMember;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -215,7 +216,12 @@ final class TidemarkAutoConfigurationTest {
     void shouldTakeAFencedBrokerOutOfService() {
         var fenced = new BrokerState(BrokerState.Status.FENCED, "the session expired", Optional.empty());
 
-        assertEquals("OUT_OF_SERVICE", HealthCheck.ofBroker(1, fenced).status());
+        var member = new EnsembleMember(2, "h2:2181", EnsembleMember.State.DOWN);
+        HealthCheck.Result health = HealthCheck.ofBroker(1, fenced, List.of(member));
+        assertEquals("OUT_OF_SERVICE", health.status());
+        assertEquals(
+                List.of(Map.of("id", 2, "address", "h2:2181", "state", "DOWN")),
+                health.details().get("ensembleMembers"));
     }
 
     /** Both versions of Actuator are on the class path, and either may supply the bean. */

@@ -8,7 +8,15 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.Await;
+import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.coordination.CoordinationServer;
+import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.FreePorts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +62,104 @@ class EmbeddedZooKeeperTest {
         }
         assertFalse(Thread.getAllStackTraces().keySet().stream()
                 .anyMatch(thread -> thread.getName().matches("QuorumPeer.*|.*coordination-server")));
+    }
+
+    // Broker 1 runs a member, broker 4 none, and members 2 and 3 run without brokers.
+    @Test
+    void shouldShowEveryMemberThroughEveryBroker() throws IOException {
+        CoordinationServer second = serve(2);
+        CoordinationServer third = serve(3);
+        try (Broker member = start(1, uri);
+                Broker plain = start(4, uri.replace("+embedded", ""))) {
+            String brokers = "--brokers=" + plain.address();
+            awaitVoting(3, member, plain);
+            CommandRun healthy = CommandRun.of("cluster", "describe", "--check", brokers);
+            assertEquals(0, healthy.exitCode(), healthy.describe());
+            assertEquals(
+                    2,
+                    healthy.out()
+                            .lines()
+                            .filter(line -> line.endsWith(" follower"))
+                            .count(),
+                    healthy.out());
+            CommandRun drain = CommandRun.of("cluster", "drain", "1", brokers);
+            assertTrue(drain.err().contains("broker 1 is still a member"), drain.describe());
+            assertFalse(CommandRun.of("cluster", "drain", "--dry-run", "4", brokers)
+                    .err()
+                    .contains("member"));
+
+            third.close();
+            awaitVoting(2, member, plain);
+            CommandRun degraded = CommandRun.of("cluster", "describe", "--check", "--json", brokers);
+            assertEquals(1, degraded.exitCode(), degraded.describe());
+            assertTrue(degraded.out().contains("embedded ZooKeeper is down: member=3"), degraded.out());
+            assertTrue(degraded.out().contains("\"ensembleMembers\""), degraded.out());
+            assertTrue(get(plain, "/health").contains("\"state\":\"DOWN\""));
+            assertTrue(get(plain, "/api/cluster").contains("Member 3 of the embedded ZooKeeper is down"));
+            assertTrue(get(plain, "/metrics").contains("tidemark_ensemble_member_voting{member=\"3\"} 0"));
+
+            second.close();
+            awaitVoting(0, member, plain);
+            Await.until(
+                    () -> "both members to be down",
+                    () -> member.ensembleMembers().stream()
+                            .map(EnsembleMember::state)
+                            .toList()
+                            .equals(List.of(
+                                    EnsembleMember.State.JOINING,
+                                    EnsembleMember.State.DOWN,
+                                    EnsembleMember.State.DOWN)));
+            CommandRun lost = CommandRun.of("cluster", "describe", "--check", brokers);
+            assertTrue(lost.out().contains("is down: member=2"), lost.describe());
+            plain.abort();
+        } finally {
+            second.close();
+            third.close();
+        }
+    }
+
+    private CoordinationServer serve(int id) {
+        var config = new CoordinationServer.Config(
+                id,
+                root.resolve("member-" + id),
+                CoordinationSecurity.none(),
+                Duration.ofSeconds(20),
+                "member-" + id,
+                failure -> {});
+        return Coordinations.serve(uri, config).orElseThrow();
+    }
+
+    private Broker start(int id, String coordination) {
+        return Broker.start(BrokerConfig.builder()
+                .brokerId(id)
+                .dataDirectory(root.resolve("host-" + id))
+                .coordination(coordination)
+                .sessionTtl(Duration.ofSeconds(10))
+                .httpListen("127.0.0.1:0")
+                .build());
+    }
+
+    private static void awaitVoting(int count, Broker... brokers) {
+        for (Broker broker : brokers) {
+            Await.until(() -> count + " voting members: " + broker.ensembleMembers(), () -> {
+                List<EnsembleMember> members = broker.ensembleMembers();
+                return members.size() == 3
+                        && members.stream()
+                                        .filter(each -> each.state().isVoting())
+                                        .count()
+                                == count
+                        && (count == 0
+                                || members.stream().noneMatch(each -> each.state() == EnsembleMember.State.UNKNOWN));
+            });
+        }
+    }
+
+    private static String get(Broker broker, String path) throws IOException {
+        try (InputStream body = URI.create("http://" + broker.httpAddress().orElseThrow() + path)
+                .toURL()
+                .openStream()) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 
     @Test

@@ -59,6 +59,7 @@ public final class BrokerAgents {
 
     private final StoreSwitch stores;
     private final CountedCoordination coordination;
+    private final EnsembleView ensemble;
     private final MaintenanceAgent maintenance;
     private final ConductorAgent conductor;
     private final GroupSettings groups;
@@ -91,6 +92,7 @@ public final class BrokerAgents {
         this.store = store;
         stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
         this.coordination = new CountedCoordination(stores);
+        ensemble = new EnsembleView(this.coordination, this.coordination::isConnected);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
         portOverride = config.advertisedPort();
         long producerBytes = MemoryShare.PRODUCERS.of(config.memoryBytes());
@@ -116,6 +118,7 @@ public final class BrokerAgents {
                 dependencies.random(),
                 controllerSettings(config.controller(), topicDefaults(config)),
                 () -> count(dependencies.security().access()),
+                ensemble::members,
                 monitor,
                 throttle));
         maintenance.eachCycle(nowNs -> {
@@ -281,6 +284,10 @@ public final class BrokerAgents {
     /** Returns the coordination store in use. Thread-safe. */
     public Store coordinationStore() {
         return stores.current();
+    }
+
+    public EnsembleView ensemble() {
+        return ensemble;
     }
 
     public MemoryBudgets memory() {

@@ -2,6 +2,7 @@ package io.tidemark.broker.internal;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerState;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
@@ -74,6 +75,9 @@ public final class BrokerMetrics {
         snapshot.add(MetricName.DISK_LOW, agents.store().isLowOnSpace() ? 1 : 0);
         disk.addTo(snapshot);
         agents.memory().addTo(snapshot);
+        List<EnsembleMember> ensemble = agents.ensemble().members();
+        snapshot.add(MetricName.ENSEMBLE_MEMBERS, ensemble.size());
+        ensemble.forEach(member -> addMember(snapshot, member));
 
         Map<PartitionId, PartitionState> led = new HashMap<>();
         // The metadata of a broker that is not registered may be outdated.
@@ -92,6 +96,14 @@ public final class BrokerMetrics {
         addLeaderships(snapshot, led.values());
         agents.lanes().forEach(lane -> lane.addMetrics(snapshot, image, led));
         return withGroups(snapshot, image, led.keySet(), sampler);
+    }
+
+    private static void addMember(SnapshotBuilder snapshot, EnsembleMember member) {
+        EnsembleMember.State state = member.state();
+        if (state != EnsembleMember.State.UNKNOWN) {
+            snapshot.add(MetricName.ENSEMBLE_MEMBER_VOTING, state.isVoting() ? 1 : 0, member.id());
+            snapshot.add(MetricName.ENSEMBLE_MEMBER_LEADER, state == EnsembleMember.State.LEADER ? 1 : 0, member.id());
+        }
     }
 
     private static void addLeaderships(SnapshotBuilder snapshot, Collection<PartitionState> led) {

@@ -44,10 +44,13 @@ final class CountedCoordination implements Coordination {
         renewed.tick(nowNs);
     }
 
-    void addTo(Map<String, Long> counters) {
+    boolean isConnected() {
         Session latest = session;
-        boolean isConnected = latest != null && latest == confirmed && latest.state() == Session.State.CONNECTED;
-        counters.put("coordination.connected", isConnected ? 1L : 0L);
+        return latest != null && latest == confirmed && latest.state() == Session.State.CONNECTED;
+    }
+
+    void addTo(Map<String, Long> counters) {
+        counters.put("coordination.connected", isConnected() ? 1L : 0L);
         counters.put("coordination.reads", reads.sum());
         counters.put("coordination.writes", writes.sum());
         counters.put("coordination.watches", watches.sum());

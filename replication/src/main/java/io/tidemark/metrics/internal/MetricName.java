@@ -67,6 +67,10 @@ public enum MetricName {
             GAUGE, "The leader's log end minus the follower's last fetch offset", "topic", "partition", "replica"),
     REPLICA_LAG_MAX_RECORDS(GAUGE, "The largest lag of a follower of this broker"),
 
+    ENSEMBLE_MEMBERS(GAUGE, "Members of the embedded ZooKeeper"),
+    ENSEMBLE_MEMBER_VOTING(GAUGE, "1 while the member counts towards the quorum", "member"),
+    ENSEMBLE_MEMBER_LEADER(GAUGE, "1 while the member leads the ensemble", "member"),
+
     GROUPS_REMOVED(COUNTER, "Idle groups whose offsets were removed, by retention or to make room"),
     GROUPS_UNSAMPLED(GAUGE, "Groups without series because the sample is at its memory limit"),
     GROUP_MEMBERS(GAUGE, "Members of the group", "group"),

@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.LibraryClasses;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.Uninterruptibly;
@@ -45,6 +46,7 @@ final class EmbeddedServer implements CoordinationServer {
     private final Config config;
     private final Path path;
     private final MemberThreads threads;
+    private final StateWriter stateWriter;
     private final Thread thread;
     private final LongSupplier nanoClock = SystemSeam.nanoClock();
     private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -53,6 +55,8 @@ final class EmbeddedServer implements CoordinationServer {
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private volatile CompletableFuture<Void> outage = new CompletableFuture<>();
     private volatile String waitingFor = "the embedded ZooKeeper has no quorum yet";
+    private volatile List<EnsembleMember> states = List.of();
+    private volatile boolean hasSessions;
     private long lastQuorumNs;
     private long nextWarningNs;
     private long nextDiskWarningNs = nanoClock.getAsLong();
@@ -65,6 +69,7 @@ final class EmbeddedServer implements CoordinationServer {
         addresses = new MemberAddresses(own, members.bind());
         path = config.directory().resolve("zookeeper");
         threads = new MemberThreads(config.name(), this::fail);
+        stateWriter = new StateWriter(config, own, members.clientUri());
         thread = threads.newThread(this::run);
     }
 
@@ -94,6 +99,16 @@ final class EmbeddedServer implements CoordinationServer {
     @Override
     public String waitingFor() {
         return waitingFor;
+    }
+
+    @Override
+    public List<EnsembleMember> members() {
+        return states;
+    }
+
+    @Override
+    public boolean hasSessions() {
+        return hasSessions;
     }
 
     @Override
@@ -146,6 +161,8 @@ final class EmbeddedServer implements CoordinationServer {
             fail(thrown);
         }
         try {
+            stateWriter.close();
+            states = MemberStates.stopped(states, config.id());
             if (peer != null) {
                 peer.close();
             }
@@ -220,6 +237,10 @@ final class EmbeddedServer implements CoordinationServer {
             MemberThreads.interceptExits();
             long nowNs = nanoClock.getAsLong();
             warnOfSlowFsync(directory.files().takeSlowestFsyncNs(), nowNs);
+            states = MemberStates.seenBy(peer);
+            hasSessions = peer.hasQuorum()
+                    && !peer.database().getSessionWithTimeOuts().isEmpty();
+            stateWriter.tick(states, peer.database(), nowNs);
             if (!peer.hasQuorum()) {
                 withoutQuorum(peer, nowNs);
                 continue;

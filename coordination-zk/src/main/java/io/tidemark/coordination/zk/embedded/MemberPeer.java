@@ -118,6 +118,14 @@ final class MemberPeer extends QuorumPeer {
         getTxnFactory().close();
     }
 
+    ZKDatabase database() {
+        return getZkDb();
+    }
+
+    List<Member> members() {
+        return members.all();
+    }
+
     long serverId() {
         return own.serverId();
     }

@@ -16,7 +16,8 @@ import picocli.CommandLine.Option;
 /** {@code tidemark cluster describe}. */
 @Command(
         name = "describe",
-        description = "Shows brokers and controller, and the partitions that need attention: offline, below their"
+        description = "Shows brokers, the controller, the members of an embedded ZooKeeper, and the partitions"
+                + " that need attention: offline, below their"
                 + " minimum of in-sync replicas, under-replicated, or being reassigned.")
 final class ClusterDescribeCommand extends ClientCommand implements Callable<Integer> {
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
@@ -32,12 +33,15 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
         try (Client client = cluster.connect(REPLY_TIMEOUT)) {
             Admin admin = client.admin();
             ClusterReport report = ClusterReport.of(admin.describeCluster(), ClusterReport.allTopics(admin));
-            ClusterHealth health = ClusterHealth.of(report, counters(admin, report));
+            Map<Integer, Map<String, Long>> counters = counters(admin, report);
+            ClusterHealth health =
+                    ClusterHealth.of(report, counters, EnsembleReport.ask(admin, counters.keySet(), err()));
             Map<Integer, DrainState> drained = drained(admin, report, health);
             if (json) {
                 ClusterPrinter.json(out(), report, health, drained);
             } else {
                 ClusterPrinter.table(out(), report);
+                health.ensemble().table(out());
                 drained.forEach((broker, state) -> out().println(ClusterPrinter.name(state) + ": broker=" + broker));
                 ClusterPrinter.problems(out(), health);
             }

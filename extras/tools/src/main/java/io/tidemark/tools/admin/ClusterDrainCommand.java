@@ -1,7 +1,10 @@
 package io.tidemark.tools.admin;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.MoveProgress;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.tools.cli.ClientCommand;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -39,7 +42,24 @@ final class ClusterDrainCommand extends ClientCommand implements Runnable {
             } else {
                 MoveProgress result = client.admin().drainBrokers(brokers, move.options(err()));
                 move.print(out(), "retired brokers=" + TopicPrinter.brokers(brokers), result, json);
+                printMembers(client.admin());
             }
+        }
+    }
+
+    /** The drain has logged the details at its start, which can be hours ago. */
+    private void printMembers(Admin admin) {
+        try {
+            int controller = admin.describeCluster().controller();
+            for (EnsembleMember member :
+                    controller < 0 ? List.<EnsembleMember>of() : admin.ensembleMembers(controller)) {
+                if (brokers.contains(member.id())) {
+                    err().println("warning: broker " + member.id() + " is still a member of the embedded ZooKeeper;"
+                            + " see 'tidemark coordination members --help'");
+                }
+            }
+        } catch (TidemarkException e) {
+            err().println(e.getMessage());
         }
     }
 }

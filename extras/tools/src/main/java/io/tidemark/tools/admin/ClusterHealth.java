@@ -12,10 +12,10 @@ import java.util.Map;
  *     none has, {@code degraded} if some have, or {@code unknown} if none reports it
  * @param problems empty if the cluster is healthy
  */
-record ClusterHealth(String coordination, List<String> problems) {
+record ClusterHealth(String coordination, List<String> problems, EnsembleReport ensemble) {
     /** {@code counters} has an entry for each broker that replied. */
-    static ClusterHealth of(ClusterReport report, Map<Integer, Map<String, Long>> counters) {
-        List<String> problems = new ArrayList<>();
+    static ClusterHealth of(ClusterReport report, Map<Integer, Map<String, Long>> counters, EnsembleReport ensemble) {
+        List<String> problems = new ArrayList<>(ensemble.problems());
         List<Integer> connected = new ArrayList<>();
         List<Integer> disconnected = new ArrayList<>();
         for (BrokerDescription broker : report.cluster().brokers()) {
@@ -44,13 +44,13 @@ record ClusterHealth(String coordination, List<String> problems) {
             }
         });
         if (disconnected.isEmpty()) {
-            return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems));
+            return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);
         }
         problems.add(
                 0,
                 "no connection to the coordination service: brokers=" + TopicPrinter.brokers(disconnected)
                         + "; the state shown may be stale");
-        return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems));
+        return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems), ensemble);
     }
 
     boolean isHealthy() {

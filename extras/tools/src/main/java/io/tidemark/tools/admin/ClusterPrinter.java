@@ -109,6 +109,7 @@ final class ClusterPrinter {
             json.writeString(problem);
         }
         json.writeEndArray();
+        health.ensemble().write(json);
         json.writeArrayFieldStart("brokers");
         for (BrokerDescription broker : cluster.brokers()) {
             json.writeStartObject();

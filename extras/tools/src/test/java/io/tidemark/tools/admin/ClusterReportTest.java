@@ -68,7 +68,7 @@ class ClusterReportTest {
         ClusterPrinter.json(
                 new PrintStream(bytes, true, StandardCharsets.UTF_8),
                 report(),
-                ClusterHealth.of(report(), Map.of()),
+                ClusterHealth.of(report(), Map.of(), new EnsembleReport(List.of())),
                 Map.of());
         String json = bytes.toString(StandardCharsets.UTF_8);
 
@@ -87,8 +87,9 @@ class ClusterReportTest {
                                 "cannot read a broker's state: broker=2",
                                 "partitions need attention: offline=3",
                                 "partitions need attention: belowMinIsr=1",
-                                "partitions need attention: underReplicated=2")),
-                ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L))));
+                                "partitions need attention: underReplicated=2"),
+                        new EnsembleReport(List.of())),
+                ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L)), new EnsembleReport(List.of())));
     }
 
     private static ClusterReport report() {

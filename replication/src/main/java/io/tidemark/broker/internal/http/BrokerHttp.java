@@ -10,6 +10,7 @@ import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.GroupSeries;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
@@ -47,6 +48,7 @@ public final class BrokerHttp {
 
     private final BrokerConfig config;
     private final Supplier<BrokerState> state;
+    private final Supplier<List<EnsembleMember>> ensemble;
     private final BiFunction<String, Runnable, Thread> threadFactory;
     private final HttpReply page = StatusPage.load();
     private final HttpAddress configured;
@@ -58,9 +60,13 @@ public final class BrokerHttp {
 
     /** Opens nothing until {@link #start}. */
     public BrokerHttp(
-            BrokerConfig config, Supplier<BrokerState> state, BiFunction<String, Runnable, Thread> threadFactory) {
+            BrokerConfig config,
+            Supplier<BrokerState> state,
+            Supplier<List<EnsembleMember>> ensemble,
+            BiFunction<String, Runnable, Thread> threadFactory) {
         this.config = config;
         this.state = state;
+        this.ensemble = ensemble;
         this.threadFactory = threadFactory;
         configured = HttpAddress.parse(config.httpListen());
         worker = Executors.newSingleThreadScheduledExecutor(task -> newThread("http-worker", task));
@@ -127,7 +133,7 @@ public final class BrokerHttp {
                     history.update(current, nowMs);
                     var topics = new TopicStatus(settings, local.replicaSizes(), local.topicTraffic());
                     var self = new ClusterStatus.Self(
-                            config.brokerId(), startTimeMs, state.get(), broker.counters(), topics);
+                            config.brokerId(), startTimeMs, state.get(), broker.counters(), topics, ensemble.get());
                     return new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs).reply();
                 });
         renderers = Map.of(METRICS, metrics, CLUSTER, cluster);
@@ -154,12 +160,16 @@ public final class BrokerHttp {
 
     private HttpReply health() {
         BrokerState current = state.get();
+        List<EnsembleMember> members = ensemble.get();
         boolean isStopping = isBrokerStopping && current.isRunning();
         return Json.reply(current.isRunning() && !isStopping ? 200 : 503, json -> {
             json.writeStringField(
                     "status", isStopping ? "STOPPING" : current.status().name());
             json.writeNumberField("brokerId", config.brokerId());
             json.writeStringField("reason", isStopping ? "the broker is shutting down" : current.reason());
+            if (!members.isEmpty()) {
+                ClusterStatus.writeEnsemble(json, members);
+            }
         });
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.broker.internal.http;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.ClusterSample;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
@@ -27,7 +28,13 @@ final class ClusterStatus {
     private static final long PARTITION_BYTES = 150;
 
     /** The broker that serves the request. */
-    record Self(int brokerId, long startTimeMs, BrokerState state, Map<String, Long> counters, TopicStatus topics) {}
+    record Self(
+            int brokerId,
+            long startTimeMs,
+            BrokerState state,
+            Map<String, Long> counters,
+            TopicStatus topics,
+            List<EnsembleMember> ensemble) {}
 
     private enum Status {
         OFFLINE("Offline partitions, which have no leader"),
@@ -119,6 +126,10 @@ final class ClusterStatus {
         brokers.stream()
                 .filter(id -> !image.brokers().containsKey(id))
                 .forEach(id -> problems.add("Broker " + id + " is down"));
+        self.ensemble.stream()
+                .filter(member -> member.state().isMissing())
+                .forEach(member -> problems.add("Member " + member.id() + " of the embedded ZooKeeper is "
+                        + (member.state() == EnsembleMember.State.DOWN ? "down" : "not in a quorum")));
         for (Status status : Status.values()) {
             long count = partitions.stream()
                     .filter(partition -> partition.status() == status)
@@ -181,6 +192,19 @@ final class ClusterStatus {
         json.writeNumberField("controllerEpoch", image.controllerEpoch());
         json.writeNumberField("startTimeMs", self.startTimeMs);
         self.topics.writeDefaults(json);
+        writeEnsemble(json, self.ensemble);
+    }
+
+    static void writeEnsemble(JsonGenerator json, List<EnsembleMember> members) throws IOException {
+        json.writeArrayFieldStart("ensembleMembers");
+        for (EnsembleMember member : members) {
+            json.writeStartObject();
+            json.writeNumberField("id", member.id());
+            json.writeStringField("address", member.address());
+            json.writeStringField("state", member.state().name());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
     }
 
     private void writeBroker(JsonGenerator json, int id) throws IOException {

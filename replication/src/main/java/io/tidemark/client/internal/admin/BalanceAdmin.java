@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.admin;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.DrainState;
 import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
@@ -10,6 +11,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.controller.DrainBroker.Action;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
@@ -24,9 +26,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Rebalances, drains brokers and changes replication factors, each as the goal of a {@link MoveRun}. */
 final class BalanceAdmin {
+    private static final Logger LOG = LoggerFactory.getLogger(Admin.class);
     private static final long SETTING_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final ClientAdmin admin;
@@ -59,6 +64,7 @@ final class BalanceAdmin {
             throw new IllegalArgumentException("no brokers given: brokers=[]; specify at least one");
         }
         brokers.forEach(broker -> drainStep(broker, Action.CHECK));
+        warnOfMembers(brokers);
         final MoveRun.Goal goal = new MoveRun.Goal(
                 layout -> planDrain(layout, brokers),
                 (topic, partition) -> ReassignmentPlan.holders(partition).anyMatch(brokers::contains),
@@ -70,6 +76,26 @@ final class BalanceAdmin {
             brokers.forEach(broker -> drainStep(broker, Action.RETIRE));
         }
         return result;
+    }
+
+    private void warnOfMembers(List<Integer> brokers) {
+        final List<EnsembleMember> members;
+        try {
+            final int controller = admin.describeCluster().controller();
+            members = controller < 0 ? List.of() : admin.ensembleMembers(controller);
+        } catch (TidemarkException failure) {
+            LOG.warn("cannot tell whether the brokers run members of an embedded ZooKeeper: {}", failure.getMessage());
+            return;
+        }
+        members.stream()
+                .filter(member -> brokers.contains(member.id()))
+                .forEach(member -> LOG.warn(
+                        "a drain does not remove the broker's member of the embedded ZooKeeper: broker={}, address={},"
+                                + " members={}; without it the ensemble tolerates one failure less, so replace or"
+                                + " remove it with 'tidemark coordination members' before you retire the host",
+                        member.id(),
+                        member.address(),
+                        members.size()));
     }
 
     private List<PartitionMove> planDrain(ClusterLayout layout, List<Integer> brokers) {

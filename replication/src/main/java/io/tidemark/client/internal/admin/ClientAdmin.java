@@ -21,6 +21,7 @@ import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.agent.TopicNames;
 import io.tidemark.controller.DrainBroker;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
@@ -414,7 +415,16 @@ public final class ClientAdmin implements Admin {
 
     @Override
     public Map<String, Long> brokerCounters(int brokerId) {
-        return context.agent().ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()));
+        return context.agent()
+                .ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()))
+                .counters();
+    }
+
+    @Override
+    public List<EnsembleMember> ensembleMembers(int brokerId) {
+        return context.agent()
+                .ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()))
+                .ensemble();
     }
 
     @Override

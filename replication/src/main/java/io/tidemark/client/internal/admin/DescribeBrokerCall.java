@@ -6,6 +6,8 @@ import io.tidemark.client.internal.agent.Call;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
+import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.coordination.spi.EnsembleText;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
@@ -14,12 +16,16 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.DescribeBrokerReplyDecoder;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Asks one broker for its counters. */
-final class DescribeBrokerCall extends Call<Map<String, Long>> {
+/** Asks one broker for its counters and its view of the embedded ensemble. */
+final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
+    /** The content of a reply. */
+    record Reply(Map<String, Long> counters, List<EnsembleMember> ensemble) {}
+
     private final int broker;
     private final Metadata metadata;
 
@@ -74,7 +80,7 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
                 final long value = counter.value();
                 counters.put(counter.name(), value);
             }
-            complete(Collections.unmodifiableMap(counters));
+            complete(new Reply(Collections.unmodifiableMap(counters), EnsembleText.decode(reply.ensembleMembers())));
         }
     }
 }

@@ -8,8 +8,8 @@ const UNKNOWN = '–';
 
 // Most urgent first.
 const TONES = {
-  OFFLINE: 'bad', DOWN: 'bad', BELOW_MIN_ISR: 'bad', UNDER_REPLICATED: 'warn', LEAVING: 'warn',
-  REASSIGNING: '', ONLINE: 'good', RUNNING: 'good',
+  OFFLINE: 'bad', DOWN: 'bad', BELOW_MIN_ISR: 'bad', UNDER_REPLICATED: 'warn', LEAVING: 'warn', JOINING: 'warn',
+  UNKNOWN: '', REASSIGNING: '', ONLINE: 'good', RUNNING: 'good', LEADER: 'good', FOLLOWER: 'good',
 };
 const STATUSES = Object.keys(TONES);
 const LOCAL_COUNTERS = ['localRecordsIn', 'localBytesIn', 'localRecordsOut', 'localBytesOut'];
@@ -300,6 +300,11 @@ const tables = {
     textColumn('Rack', row => row.rack || null),
     numberColumn('Leads', row => row.leaders),
   ], statusColumn),
+  ensemble: new Table('ensemble', [
+    textColumn('Member', row => row.id),
+    statusColumn,
+    textColumn('Address', row => row.address),
+  ], statusColumn),
   changes: new Table('changes', [
     {title: 'Time', value: row => row.timeMs, cell: row => element('td', time(row.timeMs))},
     textColumn('Leadership of', changeSubject),
@@ -414,6 +419,8 @@ function renderOverview(matches, isShown, pageSize) {
     ['Consumer groups', count(groups.length)],
   ]);
   tables.brokers.show(brokers, 10);
+  byId('ensemble').hidden = cluster.ensembleMembers.length === 0;
+  tables.ensemble.show(cluster.ensembleMembers.map(member => ({...member, status: member.state})), 10);
   tables.changes.show(cluster.leadershipChanges.filter(row =>
     matches(changeSubject(row)) || row.partitions.some(partition => matches(`${row.topic}-${partition}`))), 5);
   tables.topics.show(topics.filter(row =>

@@ -101,7 +101,8 @@ class StatusPageTest {
                 new ClusterSample(nowMs, Map.of(Images.id(0), 100L), ends, lags, List.of(group, starting), true, 0);
         var running = new BrokerState(BrokerState.Status.RUNNING, "", Optional.empty());
         var topics = new TopicStatus(SETTINGS, Map.of(Images.id(0), 1L << 30, Images.id(1), 1L << 29), traffic);
-        var self = new ClusterStatus.Self(1, startTimeMs, running, Map.of("coordination.connected", 1L), topics);
+        var self = new ClusterStatus.Self(
+                1, startTimeMs, running, Map.of("coordination.connected", 1L), topics, List.of());
         var change = new LeadershipHistory.Change(1, "orders", List.of(1500), 3, 2);
         return new ClusterStatus(self, image, sample, List.of(change), nowMs).reply();
     }

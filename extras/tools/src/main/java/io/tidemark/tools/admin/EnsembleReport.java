@@ -1,0 +1,96 @@
+package io.tidemark.tools.admin;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.client.Admin;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.coordination.EnsembleMember.State;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The members of an embedded ZooKeeper in {@code cluster describe}.
+ *
+ * @param members empty with any other coordination service
+ */
+record EnsembleReport(List<EnsembleMember> members) {
+    private static final String ROW = "%6s  %-24s %s%n";
+
+    static EnsembleReport ask(Admin admin, Collection<Integer> brokers, PrintStream err) {
+        Map<Integer, List<EnsembleMember>> views = new TreeMap<>();
+        for (int broker : brokers) {
+            try {
+                views.put(broker, admin.ensembleMembers(broker));
+            } catch (TidemarkException e) {
+                err.println(e.getMessage());
+            }
+        }
+        return of(views);
+    }
+
+    /** Takes the view of the broker that runs the leader. Without one, a member's own broker knows its state best. */
+    static EnsembleReport of(Map<Integer, List<EnsembleMember>> views) {
+        for (Map.Entry<Integer, List<EnsembleMember>> view : views.entrySet()) {
+            if (view.getValue().stream()
+                    .anyMatch(member -> member.id() == view.getKey() && member.state() == State.LEADER)) {
+                return new EnsembleReport(view.getValue());
+            }
+        }
+        List<EnsembleMember> best = views.values().stream()
+                .max(Comparator.<List<EnsembleMember>>comparingLong(EnsembleReport::known)
+                        .thenComparingInt(List::size))
+                .orElse(List.of());
+        return new EnsembleReport(best.stream()
+                .map(member -> views.getOrDefault(member.id(), List.of()).stream()
+                        .filter(own -> own.id() == member.id() && own.state() != State.UNKNOWN)
+                        .findAny()
+                        .orElse(member))
+                .toList());
+    }
+
+    private static long known(List<EnsembleMember> view) {
+        return view.stream().filter(member -> member.state() != State.UNKNOWN).count();
+    }
+
+    List<String> problems() {
+        List<String> problems = new ArrayList<>();
+        for (EnsembleMember member : members) {
+            if (member.state().isMissing()) {
+                problems.add("a member of the embedded ZooKeeper is " + state(member) + ": member=" + member.id()
+                        + ", address=" + member.address() + ", members=" + members.size() + ", majority="
+                        + (members.size() / 2 + 1));
+            }
+        }
+        return problems;
+    }
+
+    void table(PrintStream out) {
+        if (!members.isEmpty()) {
+            out.printf(ROW, "member", "embedded ZooKeeper", "state");
+            members.forEach(member -> out.printf(ROW, member.id(), member.address(), state(member)));
+        }
+    }
+
+    void write(JsonGenerator json) throws IOException {
+        json.writeArrayFieldStart("ensembleMembers");
+        for (EnsembleMember member : members) {
+            json.writeStartObject();
+            json.writeNumberField("id", member.id());
+            json.writeStringField("address", member.address());
+            json.writeStringField("state", state(member));
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    private static String state(EnsembleMember member) {
+        return member.state().name().toLowerCase(Locale.ROOT);
+    }
+}
