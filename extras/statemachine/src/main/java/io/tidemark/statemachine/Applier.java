@@ -5,6 +5,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.RecordView;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.WakeupException;
 import io.tidemark.log.TopicPartition;
@@ -14,7 +15,9 @@ import io.tidemark.statemachine.core.Outcome;
 import io.tidemark.statemachine.core.Replica;
 import io.tidemark.statemachine.core.SnapshotTask;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -28,12 +31,15 @@ final class Applier implements Runnable, Replica.Events {
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final long RETRY_NS = 50_000_000;
     private static final long WARNING_INTERVAL_NS = 10_000_000_000L;
+    private static final long QUORUM_INTERVAL_NS = 10_000_000_000L;
 
     private final Host<?, ?> host;
     private final HostContext context;
     private final Settings settings;
     private final Consumer consumer;
     private final Replica replica;
+    private final Set<String> withoutQuorum = new HashSet<>();
+    private long nextQuorumNs = System.nanoTime();
     private @Nullable UUID topicId;
     private boolean needsSnapshot = true;
     private long readyOffset;
@@ -65,6 +71,7 @@ final class Applier implements Runnable, Replica.Events {
 
     private void step() {
         try {
+            setQuorumIfDue();
             if (needsSnapshot) {
                 catchUp();
             } else {
@@ -101,9 +108,9 @@ final class Applier implements Runnable, Replica.Events {
     private void catchUp() {
         final TopicPartition commands = settings.commands();
         if (topicId == null) {
-            Topics.ensure(context.client.admin(), settings.snapshots().topic(), settings);
-            topicId = Topics.ensure(context.client.admin(), commands.topic(), settings)
-                    .topicId();
+            ensure(settings.snapshots().topic());
+            topicId = ensure(commands.topic()).topicId();
+            setQuorumIfDue();
         } else if (!topicId.equals(
                 context.client.admin().describeTopic(commands.topic()).topicId())) {
             throw new IllegalStateException("the topic was recreated: topic=" + commands.topic());
@@ -122,6 +129,22 @@ final class Applier implements Runnable, Replica.Events {
         context.obstacle = "replaying the log";
         needsSnapshot = false;
         host.submissions.onRestored(replica);
+    }
+
+    private TopicDescription ensure(String name) {
+        final TopicDescription topic = Topics.ensure(context.client.admin(), name, settings);
+        if (Topics.lacksQuorum(topic)) {
+            withoutQuorum.add(name);
+        }
+        return topic;
+    }
+
+    /** Repeats until the controller knows the setting, because brokers may be upgraded after the hosts. */
+    private void setQuorumIfDue() {
+        if (!withoutQuorum.isEmpty() && System.nanoTime() - nextQuorumNs >= 0) {
+            withoutQuorum.removeIf(name -> Topics.setQuorum(context.client.admin(), name));
+            nextQuorumNs = System.nanoTime() + QUORUM_INTERVAL_NS;
+        }
     }
 
     private void poll() {

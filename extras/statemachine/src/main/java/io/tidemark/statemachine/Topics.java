@@ -1,6 +1,7 @@
 package io.tidemark.statemachine;
 
 import io.tidemark.client.Admin;
+import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
@@ -9,15 +10,22 @@ import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates the two topics, and rejects existing ones that could lose records. */
 final class Topics {
+    private static final Logger LOG = LoggerFactory.getLogger(Topics.class);
+
     /** Trimming frees whole segments. */
     private static final int SEGMENT_BYTES = 32 << 20;
 
     private static final String CLEANUP_POLICY = "cleanup.policy";
     private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
+    private static final String RECOVERY_QUORUM = "recovery.quorum";
+    private static final String MAJORITY = "majority";
 
     private Topics() {}
 
@@ -30,14 +38,57 @@ final class Topics {
     static TopicDescription ensure(Admin admin, String name, Settings settings) {
         // Describing a missing topic would wait for it to appear.
         if (!admin.listTopics().contains(name)) {
-            create(admin, name, settings);
+            try {
+                create(admin, name, settings, settings.durability() == NewTopic.Durability.FSYNCED);
+            } catch (TidemarkException e) {
+                if (!isUnknownQuorum(e)) {
+                    throw e;
+                }
+                create(admin, name, settings, false);
+            }
         }
         final TopicDescription topic = admin.describeTopic(name);
         check(topic, settings);
         return topic;
     }
 
-    private static void create(Admin admin, String name, Settings settings) {
+    /** Returns whether a fsynced topic has no recovery quorum, as when an earlier release created it. */
+    static boolean lacksQuorum(TopicDescription topic) {
+        return topic.partitions().get(0).durability() == NewTopic.Durability.FSYNCED
+                && !topic.settings().containsKey(RECOVERY_QUORUM);
+    }
+
+    /** Lets a majority recover the topic. Returns false if it is worth trying again later. */
+    static boolean setQuorum(Admin admin, String name) {
+        try {
+            if (lacksQuorum(admin.describeTopic(name))) {
+                admin.alterTopic(name, Map.of(RECOVERY_QUORUM, MAJORITY));
+                LOG.info("set {}={} on topic {}", RECOVERY_QUORUM, MAJORITY, name);
+            }
+        } catch (ClientClosedException e) {
+            throw e;
+        } catch (TidemarkException e) {
+            if (e.retriable() || isUnknownQuorum(e)) {
+                LOG.debug("cannot set {} on topic {} yet", RECOVERY_QUORUM, name, e);
+                return false;
+            }
+            LOG.warn(
+                    "after a power failure, topic {} will wait for all its replicas: {}; set {}={} on it",
+                    name,
+                    e.getMessage(),
+                    RECOVERY_QUORUM,
+                    MAJORITY);
+        }
+        return true;
+    }
+
+    /** A controller of an earlier release rejects the setting. */
+    private static boolean isUnknownQuorum(TidemarkException e) {
+        return e.reason() == ErrorCode.INVALID_REQUEST
+                && String.valueOf(e.getMessage()).contains(RECOVERY_QUORUM);
+    }
+
+    private static void create(Admin admin, String name, Settings settings, boolean withQuorum) {
         final NewTopic.Builder topic = NewTopic.builder(name)
                 .partitions(1)
                 .durability(settings.durability())
@@ -45,6 +96,9 @@ final class Topics {
                 .setting(UNCLEAN_ELECTION, "false")
                 .setting("segment.bytes", Integer.toString(SEGMENT_BYTES))
                 .ifNotExists();
+        if (withQuorum) {
+            topic.setting(RECOVERY_QUORUM, MAJORITY);
+        }
         if (settings.replicas() > 0) {
             requireBrokers(admin, settings.replicas(), null);
             topic.replicationFactor(settings.replicas()).minIsr(settings.replicas() / 2 + 1);

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -434,6 +435,24 @@ class ReplicatedTest {
         failure(HostStoppedException.class, host.stopped());
         // The snapshot belongs to the deleted log.
         failure(HostStoppedException.class, start(new Counter(), on(2)).ready());
+    }
+
+    // The topics of an earlier release have no recovery quorum.
+    @Test
+    void shouldRecoverWithAMajorityUnlessATopicSaysOtherwise() {
+        final String quorum = "recovery.quorum";
+        final var admin = client.admin();
+        start(new Counter(), on(1)).ready().join();
+        assertEquals("majority", admin.describeTopic(name + ".snapshots").settings().get(quorum));
+        admin.alterTopic(name + ".commands", Map.of(quorum, ""));
+        admin.alterTopic(name + ".snapshots", Map.of(quorum, "all"));
+        final var second = cluster.broker(2).client().admin();
+        await("the change", () -> "all".equals(second.describeTopic(name + ".snapshots").settings().get(quorum)));
+
+        start(new Counter(), on(2)).ready().join();
+
+        await("the quorum", () -> "majority".equals(second.describeTopic(name + ".commands").settings().get(quorum)));
+        assertEquals("all", second.describeTopic(name + ".snapshots").settings().get(quorum));
     }
 
     @Test
