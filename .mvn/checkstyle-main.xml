@@ -18,10 +18,10 @@
     </module>
     <module name="MethodLength"><property name="max" value="70"/></module>
     <module name="ParameterNumber"><property name="max" value="6"/></module>
-    <!-- Configuration classes keep their released constructors. -->
+    <!-- These classes keep their released constructors. -->
     <module name="SuppressionXpathSingleFilter">
       <property name="checks" value="ParameterNumber"/>
-      <property name="query" value="//CTOR_DEF/IDENT[@text='LogConfig' or @text='LogStoreConfig' or @text='BrokerConfig' or @text='ProducerConfig' or @text='ConsumerConfig']"/>
+      <property name="query" value="//CTOR_DEF/IDENT[@text='LogConfig' or @text='LogStoreConfig' or @text='BrokerConfig' or @text='ProducerConfig' or @text='ConsumerConfig' or @text='PartitionDescription']"/>
     </module>
     <module name="MissingJavadocType"><property name="scope" value="package"/></module>
     <module name="MissingJavadocMethod"><property name="scope" value="public"/></module>

@@ -11,7 +11,8 @@ import java.time.Duration;
  * @param leaderRebalanceInterval the time between balance checks, 1 s to 1 day; default 60 s. A partition moves at most
  *     once per interval, and only to a broker that has been registered for a full interval
  * @param leaderElectionWaitTime how long to wait for a replica with all committed records before an unclean election, 0
- *     to 1 h; default 10 s. Applies only to topics with {@code unclean.leader.election.enable}
+ *     to 1 h; default 10 s. Applies to topics with {@code unclean.leader.election.enable}. With
+ *     {@code recovery.quorum=majority}, it is also how long a majority waits for the remaining replicas
  */
 public record ControllerConfig(
         boolean autoLeaderRebalance,

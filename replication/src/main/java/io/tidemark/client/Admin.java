@@ -82,7 +82,8 @@ public interface Admin {
     /**
      * Changes a topic's configuration without a restart. The keys are {@code min.isr} (1 to the replication factor),
      * {@code durability}, {@code retention.ms} and {@code retention.bytes} (-1 for no limit), {@code
-     * unclean.leader.election.enable} (true or false), {@code cleanup.policy} ({@code delete}, {@code compact},
+     * unclean.leader.election.enable} (true or false), {@code recovery.quorum} ({@code all} or {@code majority}),
+     * {@code cleanup.policy} ({@code delete}, {@code compact},
      * {@code compact,delete} or {@code none}), {@code delete.retention.ms}, {@code min.cleanable.dirty.ratio}, {@code
      * min.compaction.lag.ms}, {@code max.compaction.lag.ms}, {@code segment.bytes} and {@code segment.ms}.
      *

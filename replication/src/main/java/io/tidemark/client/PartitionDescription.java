@@ -17,6 +17,8 @@ import java.util.List;
  * @param durability the point at which a replica acknowledges a record
  * @param adding the replicas that a reassignment is adding
  * @param removing the replicas that a reassignment is removing
+ * @param offlineReason why the partition is offline and what ends that, such as the brokers that it waits for; empty if
+ *     it has a leader. The wording may change
  */
 public record PartitionDescription(
         int partition,
@@ -30,7 +32,38 @@ public record PartitionDescription(
         int minIsr,
         NewTopic.Durability durability,
         List<Integer> adding,
-        List<Integer> removing) {
+        List<Integer> removing,
+        String offlineReason) {
+    /** Creates a description without an offline reason. */
+    public PartitionDescription(
+            int partition,
+            int leader,
+            long leaderIncarnation,
+            int leaderEpoch,
+            int partitionEpoch,
+            List<Integer> isr,
+            List<Integer> elr,
+            List<Integer> assignment,
+            int minIsr,
+            NewTopic.Durability durability,
+            List<Integer> adding,
+            List<Integer> removing) {
+        this(
+                partition,
+                leader,
+                leaderIncarnation,
+                leaderEpoch,
+                partitionEpoch,
+                isr,
+                elr,
+                assignment,
+                minIsr,
+                durability,
+                adding,
+                removing,
+                "");
+    }
+
     /** Returns whether fewer replicas are in sync than are assigned. */
     public boolean isUnderReplicated() {
         return isr.size() < assignment.size();

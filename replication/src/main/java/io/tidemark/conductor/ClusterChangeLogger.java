@@ -4,7 +4,6 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.controller.LeaderSelector;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.ReadMode;
@@ -50,9 +49,12 @@ final class ClusterChangeLogger {
     private final Map<Integer, Long> leavingIncarnations = new HashMap<>();
     private final Map<Integer, Long> unreachableIncarnations = new HashMap<>();
     private final List<Suspect> suspects = new ArrayList<>();
-    private final Set<PartitionId> offline = new HashSet<>();
+    /** The last logged reason of each offline partition. */
+    private final Map<PartitionId, String> offline = new HashMap<>();
+
     private final Set<PartitionId> growing = new HashSet<>();
     private Map<Integer, BrokerRegistration> brokers = Map.of();
+    private Map<PartitionId, String> offlineReasons = Map.of();
     private boolean isController;
     private boolean isOfflineStale;
     private long offlineDueNs;
@@ -196,6 +198,10 @@ final class ClusterChangeLogger {
             }
         }
         batcher.tick(nowNs);
+        if (offlineReasons != view.image().offlineReasons()) {
+            offlineReasons = view.image().offlineReasons();
+            isOfflineStale = isController;
+        }
         if (!isOfflineStale) {
             offlineDueNs = nowNs + GRACE_NS;
         } else if (offlineDueNs - nowNs <= 0) {
@@ -227,13 +233,14 @@ final class ClusterChangeLogger {
         growing.clear();
     }
 
-    /** Warns once per outage of each partition whose leader is gone and cannot be replaced. */
+    /** Warns of each partition whose leader is gone and cannot be replaced, and again when its reason changes. */
     private void reportOffline() {
-        offline.retainAll(view.partitions());
+        offline.keySet().retainAll(view.partitions());
         for (StoredPartition partition : view.states()) {
             PartitionState state = partition.state();
+            String reason = offlineReasons.get(partition.id());
             if (isRegistered(state.leader())) {
-                if (offline.remove(partition.id())) {
+                if (offline.remove(partition.id()) != null) {
                     batcher.add(
                             Level.INFO,
                             "Restored a leader for",
@@ -241,9 +248,7 @@ final class ClusterChangeLogger {
                             "",
                             () -> "a replica was elected");
                 }
-            } else if (LeaderSelector.afterBrokerChange(state, brokers).isEmpty() && offline.add(partition.id())) {
-                String reason = "the last leader was broker " + state.leader().broker()
-                        + ", and no running replica is known to have all committed records";
+            } else if (reason != null && !reason.equals(offline.put(partition.id(), reason))) {
                 batcher.add(Level.WARN, "No leader for", view.nameOf(partition.id()), "", () -> reason);
             }
         }

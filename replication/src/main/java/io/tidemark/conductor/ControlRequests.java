@@ -333,7 +333,12 @@ final class ControlRequests {
             if (!topic.topicId().equals(topicId) || !TopicPartition.isValidTopic(topic.name())) {
                 throw new WireFormatException("invalid topic name or id: message=UpdateStatesRequest, partition=" + id);
             }
-            states.add(new StoredPartition(topic, id, MetadataJson.decodePartition(where, stateJson), version));
+            states.add(new StoredPartition(
+                    topic,
+                    id,
+                    MetadataJson.decodePartition(where, stateJson),
+                    version,
+                    MetadataJson.decodeOfflineReason(where, stateJson)));
         }
         return states;
     }

@@ -66,6 +66,7 @@ final class MetadataApplier {
         }
         states.forEach(partition -> received.add(partition.id().topicId()));
         states.forEach(this::partitionSeen);
+        states.forEach(partition -> view.finding(partition.id(), partition.finding()));
         if (isAll && !view.topics().stream().allMatch(topic -> received.contains(topic.topicId()))) {
             readAgain();
         }

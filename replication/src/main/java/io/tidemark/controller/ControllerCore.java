@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -404,9 +405,26 @@ public final class ControllerCore {
         Optional<PartitionState> byMajority = config.recoversWithMajority() ? logs.byMajority() : Optional.empty();
         wait.hasMajority(byMajority.isPresent());
         boolean isDecided = logs.isComplete() ? mayLose || logs.areOnlyTailsLost() : mayLose && wait.isExpired();
-        return logs.withoutLoss()
+        Optional<PartitionState> next = logs.withoutLoss()
                 .or(() -> isDecided || wait.isMajorityExpired() ? byMajority : Optional.empty())
                 .or(() -> isDecided ? LeaderSelector.unclean(known, liveBrokers, wait.ends()) : Optional.empty());
+        if (next.isEmpty() && topic != null) {
+            explain(id, known, topic, wait);
+        }
+        return next;
+    }
+
+    /** Publishes why the partition is offline, unless every broker can derive the same reason from the metadata. */
+    private void explain(PartitionId id, PartitionState state, TopicState inEffect, UncleanElections.Wait wait) {
+        String finding = "";
+        if (wait.isReplied() || wait.isExpired()) {
+            TopicState stored = Objects.requireNonNullElse(topics.find(inEffect.name()), inEffect);
+            String reason = new OfflineReason(state, inEffect.config(), brokers, wait.ends()).text();
+            finding = reason.equals(OfflineReason.of(state, stored.config(), brokers)) ? "" : reason;
+        }
+        if (wait.replaceFinding(finding)) {
+            out.publishOfflineReason(id, finding);
+        }
     }
 
     /** Requests the log ends that are still unknown. If the leader is usable, only its log end matters. */

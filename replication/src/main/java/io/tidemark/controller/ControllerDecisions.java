@@ -38,6 +38,9 @@ public interface ControllerDecisions {
     /** Sends a newly stored partition state to the brokers. */
     void publish(PartitionId id, PartitionState state, StateVersion version);
 
+    /** Tells the brokers why a partition is offline. An empty reason leaves it to {@link OfflineReason#of} again. */
+    void publishOfflineReason(PartitionId id, String reason);
+
     /** Requests a replica's log end for {@link ControllerCore#onLogEnd}. The core retries if no reply arrives. */
     void askLogEnd(PartitionId id, Replica replica);
 

@@ -46,6 +46,7 @@ final class UncleanElections {
         private final Timer offline = new Timer();
         private @Nullable Timer majority;
         private boolean isReplied;
+        private String finding = "";
 
         /** Returns the mutable map of reported log ends. */
         Map<Replica, LogEnd> ends() {
@@ -67,6 +68,13 @@ final class UncleanElections {
 
         boolean isMajorityExpired() {
             return majority != null && majority.isExpired;
+        }
+
+        /** Remembers the published reason for the outage, and returns whether it has changed. */
+        boolean replaceFinding(String reason) {
+            boolean isChanged = !finding.equals(reason);
+            finding = reason;
+            return isChanged;
         }
 
         /** Returns whether all running replicas have reported. */

@@ -30,6 +30,7 @@ public final class ClusterImage {
     private final NavigableMap<String, TopicState> topics;
     private final Map<UUID, TopicState> topicsById;
     private final Map<UUID, List<Optional<VersionedState>>> partitions;
+    private final Map<PartitionId, String> offlineReasons;
 
     private ClusterImage(Builder builder) {
         clusterId = builder.clusterId;
@@ -39,6 +40,7 @@ public final class ClusterImage {
         topics = builder.topics;
         topicsById = builder.topicsById;
         partitions = builder.partitions;
+        offlineReasons = builder.offlineReasons;
     }
 
     public static ClusterImage empty(String clusterId) {
@@ -81,6 +83,23 @@ public final class ClusterImage {
         return states == null || id.partition() >= states.size() ? Optional.empty() : states.get(id.partition());
     }
 
+    /** Returns the reason of each partition for which no leader can be elected. */
+    public Map<PartitionId, String> offlineReasons() {
+        return offlineReasons;
+    }
+
+    /** Returns the reason of a partition that is known to be offline. */
+    public String offlineReason(PartitionId id) {
+        return offlineReasons.getOrDefault(id, pendingElection(brokers.containsKey(controllerBroker)));
+    }
+
+    /** Returns the reason of an offline partition that has an electable replica. */
+    public static String pendingElection(boolean hasController) {
+        return hasController
+                ? "the controller is electing a leader"
+                : "there is no controller to elect a leader; check the coordination service";
+    }
+
     /** Visits topics in no particular order, and each topic's known partitions in ascending order. */
     public void forEachPartition(BiConsumer<PartitionId, VersionedState> visitor) {
         partitions.forEach((topicId, states) -> {
@@ -106,6 +125,7 @@ public final class ClusterImage {
         private NavigableMap<String, TopicState> topics = Collections.emptyNavigableMap();
         private Map<UUID, TopicState> topicsById = Map.of();
         private Map<UUID, List<Optional<VersionedState>>> partitions = Map.of();
+        private Map<PartitionId, String> offlineReasons = Map.of();
         private @Nullable NavigableMap<String, TopicState> newTopics;
         private @Nullable Map<UUID, List<Optional<VersionedState>>> newPartitions;
 
@@ -121,6 +141,13 @@ public final class ClusterImage {
             topics = image.topics;
             topicsById = image.topicsById;
             partitions = image.partitions;
+            offlineReasons = image.offlineReasons;
+        }
+
+        /** Takes an immutable map; see {@link ClusterImage#offlineReasons}. */
+        public Builder offlineReasons(Map<PartitionId, String> reasons) {
+            offlineReasons = reasons;
+            return this;
         }
 
         /** Sets the controller, unless a higher epoch is known. */

@@ -202,6 +202,11 @@ public final class MetadataJson {
     }
 
     public static byte[] encode(PartitionState state) {
+        return encode(state, "");
+    }
+
+    /** Encodes a state for a broker. The reason is never stored. */
+    public static byte[] encode(PartitionState state, String offlineReason) {
         return object(json -> {
             writeBrokers(json, "assignment", state.assignment());
             writeBrokers(json, "adding", state.adding());
@@ -220,7 +225,16 @@ public final class MetadataJson {
                 json.writeNumberField("lossEpoch", state.loss().leaderEpoch());
                 json.writeNumberField("lossFrom", state.loss().fromOffset());
             }
+            if (!offlineReason.isEmpty()) {
+                json.writeStringField("offlineReason", offlineReason);
+            }
         });
+    }
+
+    /** Returns the reason that was encoded with a partition state, or an empty one. */
+    public static String decodeOfflineReason(String key, byte[] value) {
+        JsonFields fields = JsonFields.parse(FACTORY, key, value);
+        return fields.has("offlineReason") ? fields.text("offlineReason") : "";
     }
 
     public static PartitionState decodePartition(String key, byte[] value) {

@@ -22,6 +22,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -119,6 +120,9 @@ final class MetadataReplies {
             config = new TreeMap<>(config);
             config.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(GrowthScope.REPLICAS));
         }
+        if (version > 2 && !image.offlineReasons().isEmpty()) {
+            config = withOfflineReasons(config, ids, image);
+        }
         MetadataReplyEncoder.TopicsEncoder.SettingsEncoder settings = topics.settingsCount(config.size());
         config.forEach((setting, value) -> settings.next().setting(setting).value(value));
         topics.name(name);
@@ -159,6 +163,21 @@ final class MetadataReplies {
         for (int broker : state.removing()) {
             removing.next().broker(broker);
         }
+    }
+
+    private static Map<String, String> withOfflineReasons(
+            Map<String, String> config, List<PartitionId> ids, ClusterImage image) {
+        Map<String, StringJoiner> keys = new TreeMap<>();
+        for (PartitionId id : ids) {
+            String reason = image.offlineReasons().get(id);
+            if (reason != null) {
+                keys.computeIfAbsent(reason, text -> new StringJoiner(",", AdminSettings.OFFLINE_PREFIX, ""))
+                        .add(Integer.toString(id.partition()));
+            }
+        }
+        Map<String, String> all = new TreeMap<>(config);
+        keys.forEach((reason, key) -> all.put(key.toString(), reason));
+        return all;
     }
 
     private static short code(BrokerRegistration.Status status) {

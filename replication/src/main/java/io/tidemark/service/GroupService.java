@@ -129,11 +129,12 @@ public final class GroupService implements LaneService {
         }
         // A fenced broker's metadata may still name it, and must not keep the client from asking others.
         boolean isHere = leader == self && location.lane() == context.config().lane();
+        String reason = image.offlineReasons().get(id);
         String what = location.equals(Location.UNKNOWN) ? "the coordinator is offline" : "not the coordinator";
         return GroupReply.of(
                         ErrorCode.NOT_COORDINATOR,
                         what + ": partition=" + topic.name() + "-" + id.partition() + ", leader=" + leader
-                                + ", brokerId=" + self)
+                                + ", brokerId=" + self + (reason == null ? "" : "; " + reason))
                 .withCoordinator(isHere ? Location.UNKNOWN : location);
     }
 

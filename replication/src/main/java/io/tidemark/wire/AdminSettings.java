@@ -8,6 +8,12 @@ public final class AdminSettings {
     /** In a metadata reply, the factor that a topic grows to; absent once it has grown. */
     public static final String REPLICATION_FACTOR = "replication.factor";
 
+    /**
+     * In a metadata reply, the prefix of a key that lists offline partitions, as in {@code offline.0,2}. The value is
+     * their reason. Since schema version 3.
+     */
+    public static final String OFFLINE_PREFIX = "offline.";
+
     public static final String MIN_ISR = "min.isr";
     /** REPLICATED or FSYNCED. */
     public static final String DURABILITY = "durability";

@@ -105,7 +105,7 @@ class BrokerLogLinesTest {
         create(1, List.of(List.of(3), List.of(3), List.of(3)));
 
         cluster.close(3);
-        awaitLine("WARN No leader for orders-", "(and 2 more: ", "the last leader was broker 3");
+        awaitLine("WARN No leader for orders-", "(and 2 more: ", "waiting for brokers [3]");
         cluster.start(3);
         awaitLine("INFO Restored a leader for orders-");
 

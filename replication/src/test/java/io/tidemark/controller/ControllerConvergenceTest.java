@@ -125,6 +125,9 @@ class ControllerConvergenceTest {
         }
 
         @Override
+        public void publishOfflineReason(PartitionId id, String reason) {}
+
+        @Override
         public void askLogEnd(PartitionId id, Replica replica) {
             // No broker loses data in this test.
         }

@@ -36,6 +36,7 @@ final class RecordedControl implements ControllerDecisions {
     final List<TopicState> publishedTopics = new ArrayList<>();
     final List<TopicState> publishedDeletions = new ArrayList<>();
     final Map<Long, AdminResult> replies = new TreeMap<>();
+    final List<String> offlineReasons = new ArrayList<>();
     /** The replicas whose log ends were requested. */
     final Set<Replica> asked = new LinkedHashSet<>();
 
@@ -67,6 +68,11 @@ final class RecordedControl implements ControllerDecisions {
     @Override
     public void publish(PartitionId id, PartitionState state, StateVersion version) {
         published.add(new Write(id, version, state));
+    }
+
+    @Override
+    public void publishOfflineReason(PartitionId id, String reason) {
+        offlineReasons.add(reason);
     }
 
     @Override

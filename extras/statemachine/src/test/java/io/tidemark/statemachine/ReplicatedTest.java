@@ -443,15 +443,26 @@ class ReplicatedTest {
         final String quorum = "recovery.quorum";
         final var admin = client.admin();
         start(new Counter(), on(1)).ready().join();
-        assertEquals("majority", admin.describeTopic(name + ".snapshots").settings().get(quorum));
+        assertEquals(
+                "majority", admin.describeTopic(name + ".snapshots").settings().get(quorum));
         admin.alterTopic(name + ".commands", Map.of(quorum, ""));
         admin.alterTopic(name + ".snapshots", Map.of(quorum, "all"));
         final var second = cluster.broker(2).client().admin();
-        await("the change", () -> "all".equals(second.describeTopic(name + ".snapshots").settings().get(quorum)));
+        await(
+                "the change",
+                () -> "all"
+                        .equals(second.describeTopic(name + ".snapshots")
+                                .settings()
+                                .get(quorum)));
 
         start(new Counter(), on(2)).ready().join();
 
-        await("the quorum", () -> "majority".equals(second.describeTopic(name + ".commands").settings().get(quorum)));
+        await(
+                "the quorum",
+                () -> "majority"
+                        .equals(second.describeTopic(name + ".commands")
+                                .settings()
+                                .get(quorum)));
         assertEquals("all", second.describeTopic(name + ".snapshots").settings().get(quorum));
     }
 

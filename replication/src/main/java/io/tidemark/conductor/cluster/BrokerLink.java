@@ -175,7 +175,8 @@ public final class BrokerLink implements ConnectionHandler {
             // The topic may have changed since the state was written.
             TopicState newest = context.view().topic(partition.id().topicId());
             byte[] topicJson = MetadataJson.encode(newest == null ? partition.topic() : newest);
-            byte[] stateJson = MetadataJson.encode(partition.state());
+            byte[] stateJson =
+                    MetadataJson.encode(partition.state(), context.view().finding(partition.id()));
             states.next()
                     .topicIdHigh(partition.id().topicId().getMostSignificantBits())
                     .topicIdLow(partition.id().topicId().getLeastSignificantBits())

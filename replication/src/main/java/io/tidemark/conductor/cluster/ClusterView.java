@@ -33,6 +33,7 @@ public final class ClusterView {
     private final Set<UUID> unpublishedTopics = new LinkedHashSet<>();
     private final DeletedTopics deleted = new DeletedTopics();
     private final Set<UUID> unpublishedDeletions = new LinkedHashSet<>();
+    private final OfflineReasons offline = new OfflineReasons();
     private Map<Integer, KnownBroker> brokers = new TreeMap<>();
     private boolean areBrokersKnown;
     private boolean isDirty;
@@ -124,6 +125,7 @@ public final class ClusterView {
         if (epoch >= controllerEpoch && (epoch != controllerEpoch || broker != controllerBroker)) {
             controllerBroker = broker;
             controllerEpoch = epoch;
+            offline.clearFindings();
             isDirty = true;
         }
     }
@@ -161,6 +163,15 @@ public final class ClusterView {
             unpublishedTopics.add(topic.topicId());
             isDirty = true;
         }
+    }
+
+    /** Records the controller's reason why a partition is offline, or with an empty one that it has none to add. */
+    public void finding(PartitionId id, String reason) {
+        isDirty |= states.containsKey(id) && offline.finding(id, reason);
+    }
+
+    String finding(PartitionId id) {
+        return offline.finding(id);
     }
 
     /** Marks a topic as permanently deleted. Returns false if it already was. */
@@ -222,7 +233,9 @@ public final class ClusterView {
         }
         ClusterImage.Builder next = image.toBuilder();
         next.controller(controllerBroker, controllerEpoch);
-        next.brokers(registrations());
+        Map<Integer, BrokerRegistration> registered = registrations();
+        next.brokers(registered);
+        next.offlineReasons(offline.update(this, registered, unpublished.keySet()));
         unpublishedDeletions.forEach(next::remove);
         unpublishedDeletions.clear();
         for (UUID topicId : unpublishedTopics) {

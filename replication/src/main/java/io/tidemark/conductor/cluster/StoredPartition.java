@@ -7,8 +7,17 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StateVersion;
 
-/** A partition state with its topic and its version in the coordination store. */
-public record StoredPartition(TopicState topic, PartitionId id, PartitionState state, StateVersion version) {
+/**
+ * A partition state with its topic and its version in the coordination store.
+ *
+ * @param finding in an update from the controller, its reason why the partition is offline; otherwise empty
+ */
+public record StoredPartition(
+        TopicState topic, PartitionId id, PartitionState state, StateVersion version, String finding) {
+    public StoredPartition(TopicState topic, PartitionId id, PartitionState state, StateVersion version) {
+        this(topic, id, state, version, "");
+    }
+
     boolean isNewerThan(StoredPartition other) {
         return new VersionedState(state, version).isNewerThan(new VersionedState(other.state, other.version));
     }

@@ -424,6 +424,12 @@ final class ActiveController
     }
 
     @Override
+    public void publishOfflineReason(PartitionId id, String reason) {
+        view.finding(id, reason);
+        publisher.publish(id);
+    }
+
+    @Override
     public void askLogEnd(PartitionId id, Replica replica) {
         if (replica.broker() == brokerId) {
             // Deferred, because the core is not reentrant.

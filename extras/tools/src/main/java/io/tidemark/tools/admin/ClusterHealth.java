@@ -43,6 +43,8 @@ record ClusterHealth(String coordination, List<String> problems, EnsembleReport 
                 problems.add("partitions need attention: " + concern.text() + "=" + places.size());
             }
         });
+        problems.addAll(
+                TopicPrinter.offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of())));
         if (disconnected.isEmpty()) {
             return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);
         }

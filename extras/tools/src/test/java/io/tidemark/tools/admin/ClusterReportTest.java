@@ -14,7 +14,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Brokers 1 and 2 are live, 3 is not. */
@@ -90,6 +92,44 @@ class ClusterReportTest {
                                 "partitions need attention: underReplicated=2"),
                         new EnsembleReport(List.of())),
                 ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L)), new EnsembleReport(List.of())));
+    }
+
+    @Test
+    void shouldStateTheSameReasonInBothDescriptions() {
+        List<Integer> third = List.of(3);
+        List<PartitionDescription> partitions = IntStream.range(0, 11)
+                .mapToObj(number -> new PartitionDescription(
+                        number,
+                        3,
+                        1,
+                        0,
+                        0,
+                        third,
+                        List.of(),
+                        third,
+                        1,
+                        NewTopic.Durability.FSYNCED,
+                        List.of(),
+                        List.of(),
+                        "why"))
+                .toList();
+        TopicDescription topic = new TopicDescription("t", new UUID(1, 2), partitions, Map.of());
+        ClusterReport report = ClusterReport.of(CLUSTER, List.of(topic));
+        ClusterHealth health = ClusterHealth.of(report, Map.of());
+        String line = "no leader for t-0, t-1, t-2, t-3, t-4, t-5, t-6, t-7, t-8, t-9 and 1 more: why";
+        String field = "\"offlineReason\":\"why\"";
+
+        assertTrue(health.problems().contains(line), health.toString());
+        assertTrue(printed(out -> TopicPrinter.table(out, topic)).contains(line));
+        assertTrue(printed(out -> TopicPrinter.json(out, topic)).contains(field));
+        assertTrue(printed(out -> ClusterPrinter.json(out, report, health, Map.of()))
+                .contains(field));
+    }
+
+    private static String printed(Consumer<PrintStream> printer) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        printer.accept(new PrintStream(bytes, true, StandardCharsets.UTF_8));
+        return bytes.toString(StandardCharsets.UTF_8);
     }
 
     private static ClusterReport report() {

@@ -15,17 +15,20 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The content of {@code /api/cluster}: one broker's metadata, joined with a sample of offsets and groups. */
 final class ClusterStatus {
     private static final long SAMPLE_AGE_MAX_MS = 15_000;
     private static final long PARTITION_BYTES = 150;
+    private static final int REASONS_MAX = 5;
 
     /** The broker that serves the request. */
     record Self(
@@ -138,7 +141,25 @@ final class ClusterStatus {
                 problems.add(status.problem + ": " + count);
             }
         }
+        problems.addAll(offlineReasons());
         return problems;
+    }
+
+    /** Names the first partition with each reason. Every partition's row has its own. */
+    private List<String> offlineReasons() {
+        Map<String, List<Partition>> byReason = partitions.stream()
+                .filter(partition -> partition.status() == Status.OFFLINE)
+                .collect(Collectors.groupingBy(
+                        partition -> image.offlineReason(partition.id), LinkedHashMap::new, Collectors.toList()));
+        return byReason.entrySet().stream()
+                .limit(REASONS_MAX)
+                .map(entry -> {
+                    Partition first = entry.getValue().get(0);
+                    int others = entry.getValue().size() - 1;
+                    return "No leader for " + first.topic + "-" + first.id.partition()
+                            + (others == 0 ? "" : " and " + others + " more") + ": " + entry.getKey();
+                })
+                .toList();
     }
 
     private List<String> gaps() {
@@ -224,6 +245,9 @@ final class ClusterStatus {
         json.writeStringField("topic", partition.topic);
         json.writeNumberField("partition", id.partition());
         json.writeStringField("status", partition.status().name());
+        if (partition.status() == Status.OFFLINE) {
+            json.writeStringField("offlineReason", image.offlineReason(id));
+        }
         Json.numberOrNull(json, "leader", partition.leader);
         json.writeNumberField("leaderEpoch", partition.state.leaderEpoch());
         Json.values(json, "replicas", partition.replicas());

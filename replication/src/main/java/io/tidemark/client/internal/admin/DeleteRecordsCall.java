@@ -77,6 +77,11 @@ public final class DeleteRecordsCall extends Call<Long> {
     }
 
     @Override
+    protected String offlineClause() {
+        return metadata.view().offlineClause(topic.name(), partition);
+    }
+
+    @Override
     protected void encode(MessageWriter writer, long correlationId) {
         writer.deleteRecordsRequest()
                 .correlationId(correlationId)

@@ -54,7 +54,7 @@ public final class BarrierCall extends Call<Long> {
             context.metadata().refresh();
         }
         if (leader == null) {
-            retry(ErrorCode.REQUEST_TIMED_OUT, "the partition has no leader; check that its brokers are running");
+            retry(ErrorCode.REQUEST_TIMED_OUT, "the partition has no leader");
         }
         return leader;
     }
@@ -73,6 +73,11 @@ public final class BarrierCall extends Call<Long> {
     @Override
     public boolean hasMovedFrom(HostPort address) {
         return context.metadata().isLedElsewhere(name.topic(), name.partition(), address);
+    }
+
+    @Override
+    protected String offlineClause() {
+        return context.metadata().view().offlineClause(name.topic(), name.partition());
     }
 
     @Override

@@ -98,12 +98,18 @@ public abstract class Call<T> implements ReplyHandler {
 
     /** Fails like a timeout, for another reason. */
     protected final void giveUp(String reason) {
-        fail(timedOut(lastCode, what + " " + reason + ", lastFailure=" + lastFailure));
+        fail(timedOut(lastCode, what + " " + reason + ", lastFailure=" + lastFailure + offlineClause()));
     }
 
     /** Returns the exception for a deadline that passes at this point. */
     public final TidemarkException timeout(ClusterBinding cluster) {
-        return timedOut(lastCode, what + " timed out: lastFailure=" + lastFailure + cluster.warning());
+        return timedOut(
+                lastCode, what + " timed out: lastFailure=" + lastFailure + offlineClause() + cluster.warning());
+    }
+
+    /** Returns {@link MetadataSnapshot#offlineClause} for a call to a partition. */
+    protected String offlineClause() {
+        return "";
     }
 
     /** Creates the timeout exception from the last error. */

@@ -79,6 +79,15 @@ public final class MetadataSnapshot {
                 : known.partitions().get(partition).leader();
     }
 
+    /** Returns why the partition is offline, as a clause to append to an error; empty if it is not. */
+    public String offlineClause(String topic, int partition) {
+        final TopicDescription known = topics.get(topic);
+        final String reason = known == null || partition >= known.partitions().size()
+                ? ""
+                : known.partitions().get(partition).offlineReason();
+        return reason.isEmpty() ? "" : "; the partition is offline: " + reason;
+    }
+
     /** Returns 0 for an unknown topic. */
     public int partitionCount(String topic) {
         final TopicDescription known = topics.get(topic);

@@ -83,6 +83,11 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
     }
 
     @Override
+    protected String offlineClause() {
+        return metadata.view().offlineClause(name.topic(), name.partition());
+    }
+
+    @Override
     protected void encode(MessageWriter writer, long correlationId) {
         final UUID topicId = Objects.requireNonNull(route.topicId());
         writer.offsetsRequest()

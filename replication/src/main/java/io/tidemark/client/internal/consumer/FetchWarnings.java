@@ -56,7 +56,8 @@ final class FetchWarnings {
                     first.wantsCommittedOffset()
                             ? "the committed offset is not available"
                             : LogText.escape(lastFailure),
-                    LogText.escape(context.agent().cluster().warning()));
+                    context.metadata().view().offlineClause(first.topic(), first.partition())
+                            + LogText.escape(context.agent().cluster().warning()));
             lastFailure = NO_REPLY;
         }
     }

@@ -480,6 +480,7 @@ final class ClientProducer implements Producer {
         throw new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
                 + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
                 + config.blockTimeout() + "; send more slowly, or raise " + pool.limitName()
+                + metadata.view().offlineClause(queue.topic(), queue.partition())
                 + agent.cluster().warning());
     }
 

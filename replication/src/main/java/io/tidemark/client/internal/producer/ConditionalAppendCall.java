@@ -165,6 +165,11 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
     }
 
     @Override
+    protected String offlineClause() {
+        return context.metadata().view().offlineClause(batch.topic(), batch.partition());
+    }
+
+    @Override
     protected void encode(MessageWriter writer, long correlationId) {
         final UUID topicId = Objects.requireNonNull(route.topicId());
         sentTopicId = topicId;

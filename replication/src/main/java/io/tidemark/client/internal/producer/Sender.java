@@ -438,6 +438,7 @@ final class Sender {
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
                 + batch.recordCount() + ", " + limit + ", lastFailure="
                 + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
+                + metadata.view().offlineClause(queue.topic(), queue.partition())
                 + connections.cluster().warning();
         if (!open && metadata.isGone(queue.topic())) {
             batch.fail(new UnknownTopicException("not stored, the topic no longer exists: " + where));

@@ -202,7 +202,8 @@ const statusBadge = ({status}) =>
 const statusColumn = {
   title: 'Status',
   value: row => STATUSES.indexOf(row.status),
-  cell: row => wrap('td', [statusBadge(row), ...(row.internal ? [badge('internal')] : [])]),
+  cell: row => wrap('td', [statusBadge(row), ...(row.internal ? [badge('internal')] : []),
+    ...(row.offlineReason ? [element('div', row.offlineReason, 'muted reason')] : [])]),
 };
 
 const replicasColumn = {

@@ -62,7 +62,9 @@ class StatusPageTest {
 
     private static ClusterImage image() {
         Map<Integer, List<Integer>> troubled = Map.of(1999, List.of(3), 1500, List.of(2), 1000, List.of(1, 2));
-        return Images.of(1, PARTITIONS, partition -> troubled.getOrDefault(partition, List.of(1, 2, 3)));
+        return Images.of(1, PARTITIONS, partition -> troubled.getOrDefault(partition, List.of(1, 2, 3))).toBuilder()
+                .offlineReasons(Map.of(Images.id(1999), "[waiting]"))
+                .build();
     }
 
     /** Adds the internal topic and a compacted topic, whose name is a property of every JavaScript object. */
@@ -143,8 +145,9 @@ class StatusPageTest {
     private void checkProblemsComeFirst() throws Exception {
         String notices = browser.evaluate(text("#notices"));
         assertTrue(notices.contains("Broker 3 is down") && notices.contains("Partial data"), notices);
+        assertTrue(notices.contains("No leader for orders-1999: [waiting]"), notices);
         assertEquals("25", browser.evaluate(select("#partitions tbody") + ".rows.length"));
-        assertEquals("orders-1999|offline|–|123|–|–|–", browser.evaluate(row("partitions", 0)));
+        assertEquals("orders-1999|offline[waiting]|–|123|–|–|–", browser.evaluate(row("partitions", 0)));
         assertEquals("orders-1500|below min ISR|2|123|500|400|–", browser.evaluate(row("partitions", 1)));
         assertEquals("orders-1000|under-replicated|1|123|500|100|–", browser.evaluate(row("partitions", 2)));
         assertEquals("3", browser.evaluate(text("#partitions tr:nth-child(3) .out-of-sync")));
@@ -215,7 +218,7 @@ class StatusPageTest {
                 "Size1.5 GiBreplicas of 2 of 2,000 partitionsFrom producers50 KiB/s50 records/s"
                         + "To consumers0 B/s0 records/s",
                 browser.evaluate(text("#topic-local")));
-        assertEquals("1999|offline|–|123|–|–|–|–|–|–", browser.evaluate(row("topic-partitions", 0)));
+        assertEquals("1999|offline[waiting]|–|123|–|–|–|–|–|–", browser.evaluate(row("topic-partitions", 0)));
         assertEquals("0|online|1|123|100|700|50|1 GiB|–|–", browser.evaluate(row("topic-partitions", 3)));
         assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|2|300", browser.evaluate(row("topic-groups", 0)));
         assertEquals("starting|Stable|1|–", browser.evaluate(row("topic-groups", 1)));

@@ -1,0 +1,82 @@
+package io.tidemark.client.internal.agent;
+
+import io.tidemark.client.BrokerDescription;
+import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.image.ClusterImage;
+import io.tidemark.text.LogText;
+import io.tidemark.wire.AdminSettings;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Gives each offline partition of a metadata reply its reason. */
+final class OfflinePartitions {
+    private static final int SINCE_VERSION = 3;
+
+    private OfflinePartitions() {}
+
+    /** Moves the reasons from the topic's settings, in which a reply of this schema version has them. */
+    static TopicDescription explain(TopicDescription topic, ClusterDescription cluster, int version) {
+        if (topic.partitions().stream().noneMatch(cluster::isOffline)) {
+            return topic;
+        }
+        final Map<String, String> settings = new TreeMap<>();
+        final Map<String, String> reasons = new HashMap<>();
+        topic.settings().forEach((key, value) -> {
+            if (key.startsWith(AdminSettings.OFFLINE_PREFIX)) {
+                final String reason = LogText.escape(value);
+                Stream.of(key.substring(AdminSettings.OFFLINE_PREFIX.length()).split(",", -1))
+                        .forEach(number -> reasons.put(number, reason));
+            } else {
+                settings.put(key, value);
+            }
+        });
+        final List<PartitionDescription> partitions = topic.partitions().stream()
+                .map(partition -> {
+                    if (!cluster.isOffline(partition)) {
+                        return partition;
+                    }
+                    final String stated = reasons.get(Integer.toString(partition.partition()));
+                    return with(partition, stated == null ? unstated(partition, cluster, version) : stated);
+                })
+                .toList();
+        return new TopicDescription(topic.name(), topic.topicId(), partitions, settings, topic.isGrowing());
+    }
+
+    /** A broker leaves out the reason while a replica is electable, and an older one always does. */
+    private static String unstated(PartitionDescription partition, ClusterDescription cluster, int version) {
+        final List<Integer> live =
+                cluster.brokers().stream().map(BrokerDescription::id).toList();
+        if (version >= SINCE_VERSION) {
+            return ClusterImage.pendingElection(live.contains(cluster.controller()));
+        }
+        final List<Integer> down = Stream.concat(partition.isr().stream(), partition.elr().stream())
+                .filter(broker -> !live.contains(broker))
+                .sorted()
+                .toList();
+        return down.isEmpty()
+                ? "no replica has been elected; see the controller's log"
+                : "brokers " + down + ", which had all committed records, are down; start them";
+    }
+
+    private static PartitionDescription with(PartitionDescription partition, String reason) {
+        return new PartitionDescription(
+                partition.partition(),
+                partition.leader(),
+                partition.leaderIncarnation(),
+                partition.leaderEpoch(),
+                partition.partitionEpoch(),
+                partition.isr(),
+                partition.elr(),
+                partition.assignment(),
+                partition.minIsr(),
+                partition.durability(),
+                partition.adding(),
+                partition.removing(),
+                reason);
+    }
+}
