@@ -14,6 +14,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -50,7 +51,7 @@ public final class TidemarkAutoConfiguration {
     @Conditional(Conditions.BrokerAllowed.class)
     @ConditionalOnBean(BrokerConfig.class)
     @ConditionalOnMissingBean
-    Broker tidemarkBroker(BrokerConfig config, TidemarkProperties properties) {
+    Broker tidemarkBroker(BrokerConfig config, TidemarkProperties properties, ObjectProvider<LoggingSystem> logging) {
         if (!properties.allowsBroker()) {
             throw builtOtherwise("with");
         }
@@ -58,6 +59,7 @@ public final class TidemarkAutoConfiguration {
             throw new IllegalArgumentException("the starter does not call Broker.invoke: threading=INVOKER;"
                     + " use DEDICATED, or define the Broker bean and invoke it");
         }
+        logging.ifUnique(system -> ZooKeeperLogging.applyDefaults(system, config.coordination()));
         return startUntilShutdown(config);
     }
 
@@ -80,12 +82,16 @@ public final class TidemarkAutoConfiguration {
     @Conditional(Conditions.ClientConfigured.class)
     @ConditionalOnMissingBean
     Client tidemarkClient(
-            TidemarkProperties properties, ObjectProvider<ClientConfig> configs, ObjectProvider<Broker> brokers) {
+            TidemarkProperties properties,
+            ObjectProvider<ClientConfig> configs,
+            ObjectProvider<Broker> brokers,
+            ObjectProvider<LoggingSystem> logging) {
         ClientConfig config = configs.getIfAvailable(properties::clientConfig);
         // Also starts the broker for a client that has bootstrap servers, which may include it.
         Broker broker = brokers.getIfUnique();
         String target = properties.bootstrapServers().orElse(null);
         if (target != null) {
+            logging.ifUnique(system -> ZooKeeperLogging.applyDefaults(system, target));
             return Client.connect(target, config);
         }
         if (broker == null) {

@@ -147,7 +147,7 @@ final class PackagingIT {
         ChildProcess host =
                 ChildProcess.start(new ChildProcess.Program("alone", command, directory.resolve("alone.log")));
         SERVERS.add(host);
-        host.awaitLine("New election", TIMEOUT);
+        host.awaitLine("the embedded ZooKeeper has no quorum", TIMEOUT);
 
         // The process is a wrapper shell, which would kill the JVM.
         ProcessHandle.of(host.pid())
