@@ -3,15 +3,19 @@ package io.tidemark.coordination.zk.embedded;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.SystemSeam;
 import java.io.File;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.server.DataTree;
 import org.apache.zookeeper.server.Request;
 import org.apache.zookeeper.server.persistence.FileSnap;
@@ -20,21 +24,29 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.persistence.SnapStream;
 import org.apache.zookeeper.server.persistence.SnapshotInfo;
 import org.apache.zookeeper.server.persistence.Util;
+import org.apache.zookeeper.txn.MultiTxn;
 import org.apache.zookeeper.txn.TxnDigest;
 import org.jspecify.annotations.Nullable;
 
 /**
  * ZooKeeper's snapshots and logs, with the fsyncs that it omits: those of snapshots, truncations and directory entries.
  * After a failed write, all later ones fail, because a log must not continue behind a gap. Thread-safe.
+ *
+ * <p>Sessions renew their leases with transactions that change nothing. These do not wait for an fsync, so a slow disk
+ * does not fence the brokers. A power failure can only remove them from the end of the log, and no data with them.
  */
 final class MemberFiles extends FileTxnSnapLog {
     static final String TEMPORARY_SUFFIX = ".tmp";
+    private static final long BACKGROUND_INTERVAL_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final LongSupplier nanoClock = SystemSeam.nanoClock();
     private final AtomicLong slowestNs = new AtomicLong();
     private volatile Consumer<? super WriteFailure> onFailure = failure -> {};
     private volatile @Nullable WriteFailure failure;
-    private volatile @Nullable Object linkedLog;
+    private @Nullable File linkedLog;
+    private boolean hasChanges;
+    private @Nullable Thread background;
+    private long nextBackgroundNs = nanoClock.getAsLong();
 
     /** A write to the directory. */
     interface Write {
@@ -116,8 +128,9 @@ final class MemberFiles extends FileTxnSnapLog {
     }
 
     @Override
-    public boolean append(Request request) throws IOException {
+    public synchronized boolean append(Request request) throws IOException {
         requireNoFailure();
+        hasChanges |= !changesNothing(request);
         try {
             return super.append(request);
         } catch (IOException failed) {
@@ -125,29 +138,72 @@ final class MemberFiles extends FileTxnSnapLog {
         }
     }
 
+    private static boolean changesNothing(Request request) {
+        return request.getHdr() == null
+                || (request.getTxn() instanceof MultiTxn multi
+                        && multi.getTxns().stream().allMatch(step -> step.getType() == OpCode.check));
+    }
+
     @Override
-    public void commit() throws IOException {
+    public synchronized void commit() throws IOException {
         guarded(() -> {
-            long startNs = nanoClock.getAsLong();
             super.commit();
-            slowestNs.accumulateAndGet(nanoClock.getAsLong() - startNs, Math::max);
-            Object log = Internals.get(FileTxnLog.class, "logFileWrite", log());
-            if (log != null && !log.equals(linkedLog)) {
+            File log = (File) Internals.get(FileTxnLog.class, "logFileWrite", log());
+            if (log == null) {
+                return;
+            }
+            boolean isNew = !log.equals(linkedLog);
+            if (!isNew && !hasChanges) {
+                forceInBackground(log.toPath());
+                return;
+            }
+            FileOutputStream stream = (FileOutputStream) Internals.get(FileTxnLog.class, "fos", log());
+            timed(() -> stream.getChannel().force(false));
+            hasChanges = false;
+            if (isNew) {
                 forceDirectory();
                 linkedLog = log;
             }
         });
     }
 
+    /** Keeps the unsynced end of the log short, and shows a slow or failing disk while nothing changes. */
+    private void forceInBackground(Path log) {
+        long nowNs = nanoClock.getAsLong();
+        if (nowNs - nextBackgroundNs < 0 || (background != null && background.isAlive())) {
+            return;
+        }
+        nextBackgroundNs = nowNs + BACKGROUND_INTERVAL_NS;
+        Runnable task = () -> {
+            try {
+                timed(() -> DurableFiles.force(log));
+            } catch (FileSystemException notOpened) {
+                // No change depends on this fsync.
+            } catch (IOException failed) {
+                var unused = fail(failed);
+            }
+        };
+        background = new Thread(Thread.currentThread().getThreadGroup(), task, "zookeeper-log-fsync");
+        background.setDaemon(true);
+        background.start();
+    }
+
+    private void timed(Write fsync) throws IOException {
+        long startNs = nanoClock.getAsLong();
+        fsync.run();
+        slowestNs.accumulateAndGet(nanoClock.getAsLong() - startNs, Math::max);
+    }
+
     /** Only the newest log may have an end that is not durable. */
     @Override
-    public void rollLog() throws IOException {
+    public synchronized void rollLog() throws IOException {
+        hasChanges = true;
         commit();
         guarded(super::rollLog);
     }
 
     @Override
-    public boolean truncateLog(long zxid) {
+    public synchronized boolean truncateLog(long zxid) {
         if (!super.truncateLog(zxid)) {
             return false;
         }
@@ -167,8 +223,8 @@ final class MemberFiles extends FileTxnSnapLog {
     /** The signature of {@code save} differs between ZooKeeper's versions, so this replaces the object behind it. */
     private void adoptWriters() {
         linkedLog = null;
-        // The host may have set zookeeper.forceSync=no for a server of its own.
-        Internals.set(FileTxnLog.class, "forceSync", log(), true);
+        // This class fsyncs the log, whatever the JVM-wide zookeeper.forceSync says.
+        Internals.set(FileTxnLog.class, "forceSync", log(), false);
         Internals.set(FileTxnSnapLog.class, "snapLog", this, new FileSnap(getSnapDir()) {
             @Override
             public synchronized void serialize(DataTree tree, Map<Long, Integer> sessions, File file, boolean fsync)

@@ -26,9 +26,13 @@ final class TestEnsemble implements AutoCloseable {
     private final Map<Integer, CoordinationServer> running = new HashMap<>();
 
     TestEnsemble(Path root, int size, CoordinationSecurity security) {
+        this(root, Stream.generate(TestEnsemble::threeFreePorts).limit(size).toList(), security);
+    }
+
+    TestEnsemble(Path root, List<Integer> ports, CoordinationSecurity security) {
         this.root = root;
         this.security = security;
-        ports = Stream.generate(TestEnsemble::threeFreePorts).limit(size).toList();
+        this.ports = ports;
     }
 
     static int threeFreePorts() {

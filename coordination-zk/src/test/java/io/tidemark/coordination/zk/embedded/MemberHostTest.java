@@ -1,0 +1,147 @@
+package io.tidemark.coordination.zk.embedded;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.tidemark.coordination.Await;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.coordination.CoordinationServer;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.Txn;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members and their host: its JVM, and real file systems. The tests that mount one need root. */
+class MemberHostTest {
+    private static final String MOUNTS = "tidemark.disk.mounts";
+    private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
+
+    @TempDir
+    Path root;
+
+    /** The result of a command. */
+    private record Ended(int code, String output) {}
+
+    private Ended run(List<String> command) throws IOException, InterruptedException {
+        Path output = root.resolve("output");
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            return new Ended(process.waitFor(3, TimeUnit.MINUTES) ? process.exitValue() : -1, Files.readString(output));
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    private Ended shell(String script) throws IOException, InterruptedException {
+        return run(List.of("sh", "-c", "cd \"$0\" && " + script, root.toString()));
+    }
+
+    private void mountOrSkip(String script) throws IOException, InterruptedException {
+        Ended mount = shell(script);
+        assumeTrue(mount.code() == 0, "cannot mount a file system: " + mount.output());
+    }
+
+    /** Runs {@link MemberMain}, and returns the lines that start with a prefix. */
+    private List<String> findings(String prefix, String... arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx512m",
+                "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                // A host may set this for a server of its own.
+                "-Dzookeeper.forceSync=no",
+                "--class-path=" + System.getProperty("java.class.path"),
+                MemberMain.class.getName()));
+        command.addAll(List.of(arguments));
+        Ended ended = run(command);
+        assertTrue(ended.code() == 0 && ended.output().lines().anyMatch("done"::equals), ended::output);
+        return ended.output().lines().filter(line -> line.startsWith(prefix)).toList();
+    }
+
+    @Test
+    void shouldChangeNothingInTheJvm() throws IOException, InterruptedException {
+        assertEquals(List.of(), findings("changed", "state", root.toString()));
+    }
+
+    // The image holds what reached the device, so its copy is the disk after a power failure. The third life writes
+    // enough for a new log and a snapshot, and the later ones for a purge.
+    @ParameterizedTest
+    @ValueSource(strings = {"mkfs.ext4 -q", "mkfs.ext4 -q -O ^has_journal"})
+    @EnabledIfSystemProperty(named = MOUNTS, matches = "true")
+    void shouldKeepEveryWriteThroughPowerFailures(String format) throws IOException, InterruptedException {
+        mountOrSkip("mkdir disk && truncate -s 4G image && " + format + " image && mount -o loop image disk");
+        String ports = Stream.generate(() -> "" + TestEnsemble.threeFreePorts())
+                .limit(3)
+                .collect(Collectors.joining(","));
+        try {
+            int written = 0;
+            for (int total : new int[] {1, 50, 200, 210, 220, 220}) {
+                String bytes = total == 200 ? "500000" : "100";
+                String disk = root.resolve("disk").toString();
+                assertEquals(List.of(), findings("lost", "write", disk, ports, "" + written, "" + total, bytes));
+                written = total;
+                Ended cut = shell("cp --sparse=always image copy && umount disk && mv copy image"
+                        + " && { e2fsck -fy image; mount -o loop image disk; }");
+                assertEquals(0, cut.code(), cut::output);
+            }
+        } finally {
+            var unused = shell("umount disk");
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = MOUNTS, matches = "true")
+    void shouldResumeAfterAFullDisk() throws IOException, InterruptedException {
+        mountOrSkip("mkdir host-3 && mount -t tmpfs -o size=16m tmpfs host-3");
+        try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
+            List.of(1, 2).forEach(ensemble::start);
+            CoordinationServer member = ensemble.start(3);
+            ensemble.awaitJoined();
+            // Member 3 leads at first, and follows the second time.
+            for (int round = 0; round < 2; round++) {
+                var unused = shell("cat /dev/zero >host-3/ballast");
+                try (Coordination client = ensemble.connect(PLAIN)) {
+                    Txn large = Txn.builder()
+                            .create(Key.of("/large-" + round), new byte[100_000])
+                            .build();
+                    // The reply is lost if member 3 serves the client.
+                    Await.value(client.commit(large).handle((result, lost) -> true));
+                }
+                Await.until(member::waitingFor, () -> member.waitingFor().contains("is full"));
+                try (Coordination client = ensemble.connect(PLAIN)) {
+                    MemberMain.create(client, round, 1);
+                }
+                Files.delete(root.resolve("host-3/ballast"));
+                Await.until(member::waitingFor, () -> member.waitingFor().endsWith("has a quorum"));
+            }
+            ensemble.stop(1);
+            ensemble.stop(2);
+            Await.done(ensemble.start(2).joined());
+            try (Coordination client = ensemble.connect(PLAIN)) {
+                assertTrue(Await.value(client.get(Key.of("/1"), ReadMode.LINEARIZABLE))
+                        .isPresent());
+            }
+            assertFalse(ensemble.failure.isDone());
+        } finally {
+            var unused = shell("umount host-3");
+        }
+    }
+}
