@@ -24,6 +24,16 @@ public interface CoordinationProvider {
     Coordination open(URI uri, CoordinationConfig config);
 
     /**
+     * Returns the hosts of the member with this id, and of the others. Does no I/O.
+     *
+     * @return by default empty
+     * @throws IllegalArgumentException if the URI is invalid or has no such member
+     */
+    default Optional<MemberHosts> memberHosts(URI uri, int id) {
+        return Optional.empty();
+    }
+
+    /**
      * Starts this host's member of the service, if the back end runs inside its users' processes. Does not wait for a
      * quorum. Leaks no thread on failure.
      *

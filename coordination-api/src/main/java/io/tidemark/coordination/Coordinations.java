@@ -35,6 +35,7 @@ public final class Coordinations {
             return new URI(uri.equals("local:") ? "local:memory" : LocalUri.quote(uri));
         } catch (URISyntaxException malformed) {
             throw new IllegalArgumentException("not a coordination URI: " + malformed.getReason()
+                    + (uri.contains("[") && uri.contains(",") ? "; list IPv6 hosts by name" : "")
                     + "; use a URI such as zk://host:2181/chroot or local:");
         }
     }
@@ -64,6 +65,17 @@ public final class Coordinations {
     public static Optional<CoordinationServer> serve(String uri, CoordinationServer.Config config) {
         URI parsed = parse(uri);
         return provider(parsed).serve(parsed, config);
+    }
+
+    /**
+     * Returns the hosts of the member that {@link #serve} would start, and of the others. Looks up no name.
+     *
+     * @return empty for a separate service and for {@code local:}
+     * @throws IllegalArgumentException if the URI is invalid, has no member with this id, or has no back end
+     */
+    public static Optional<MemberHosts> memberHosts(String uri, int id) {
+        URI parsed = parse(uri);
+        return provider(parsed).memberHosts(parsed, id);
     }
 
     private static CoordinationProvider provider(URI uri) {

@@ -123,7 +123,8 @@ public final class Broker implements AutoCloseable {
         return launch(config, Optional.of(shared), List.of(listener));
     }
 
-    private static Broker launch(BrokerConfig config, Optional<Coordination> shared, List<BrokerListener> listeners) {
+    private static Broker launch(BrokerConfig given, Optional<Coordination> shared, List<BrokerListener> listeners) {
+        BrokerConfig config = shared.isPresent() ? given : DefaultHost.resolve(given);
         BrokerMonitor monitor = new BrokerMonitor(config);
         BrokerLifecycle lifecycle = new BrokerLifecycle(config, monitor);
         try {

@@ -531,14 +531,17 @@ public record BrokerConfig(BrokerConfig.Values values) {
             return set(BrokerSetting.SECURITY, value);
         }
 
-        /** Sets the address to listen on. Default {@code 127.0.0.1}. Key: {@code host}. */
+        /**
+         * Sets the address to listen on. Default {@code 127.0.0.1}, or that of the broker's member of an embedded
+         * ZooKeeper, which is filled in at the start. Key: {@code host}.
+         */
         public Builder host(String value) {
             return set(BrokerSetting.HOST, value);
         }
 
         /**
          * Sets the address that clients and other brokers connect to. Defaults to {@code host}; required if that is a
-         * wildcard. Key: {@code advertised.host}.
+         * wildcard, unless the broker runs a member of an embedded ZooKeeper. Key: {@code advertised.host}.
          */
         public Builder advertisedHost(String value) {
             return set(BrokerSetting.ADVERTISED_HOST, value);
@@ -928,7 +931,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public BrokerConfig build() {
             Map<String, Object> resolved = new HashMap<>(values);
-            resolved.replace(BrokerSetting.ADVERTISED_HOST.name(), "", BrokerSetting.HOST.get(values));
+            resolved.replace(BrokerSetting.ADVERTISED_HOST.name(), "", DefaultHost.advertised(values));
             MemoryDefaults.resolve(resolved, given);
             return new BrokerConfig(new Values(resolved, given));
         }

@@ -67,7 +67,10 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
-    @Option(names = "--host", paramLabel = "HOST", description = "The address to listen on (default: 127.0.0.1).")
+    @Option(
+            names = "--host",
+            paramLabel = "HOST",
+            description = "The address to listen on (default: 127.0.0.1, or the host of its zk+embedded member).")
     private @Nullable String host;
 
     @Option(

@@ -4,6 +4,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationProvider;
 import io.tidemark.coordination.CoordinationServer;
+import io.tidemark.coordination.MemberHosts;
 import io.tidemark.coordination.zk.ZkCoordinationProvider;
 import java.net.URI;
 import java.util.Optional;
@@ -24,6 +25,12 @@ public final class EmbeddedZkProvider implements CoordinationProvider {
     @Override
     public Coordination open(URI uri, CoordinationConfig config) {
         return new ZkCoordinationProvider().open(MemberList.parse(uri).clientUri(), config);
+    }
+
+    @Override
+    public Optional<MemberHosts> memberHosts(URI uri, int id) {
+        MemberList members = MemberList.parse(uri);
+        return Optional.of(new MemberAddresses(members.withId(id), members.bind()).hosts(members.all()));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.MemberHosts;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,6 +24,20 @@ record MemberAddresses(Member own, @Nullable String bind) {
 
     InetSocketAddress listening(int port) {
         return new InetSocketAddress(bind == null ? own.host() : bind, port);
+    }
+
+    MemberHosts hosts(List<Member> members) {
+        return new MemberHosts(
+                withoutBrackets(own.host()),
+                withoutBrackets(bind == null ? own.host() : bind),
+                members.stream()
+                        .filter(member -> !member.equals(own))
+                        .map(member -> withoutBrackets(member.host()))
+                        .toList());
+    }
+
+    private static String withoutBrackets(String host) {
+        return host.replace("[", "").replace("]", "");
     }
 
     /** Returns the quorum address for ZooKeeper, which tells it to nobody. */
