@@ -79,8 +79,9 @@ public final class GroupsTopicPolicy {
                     .findFirst();
         }
         return name.map(topic -> "committed offsets must be as durable as the fsynced topics: topic=" + topic
-                + " needs durability=fsynced, min.isr=" + required.minIsrOfGroups() + " and " + required.replicas()
-                + " replicas; change the fsynced topics first");
+                + " needs durability=fsynced, min.isr=" + required.minIsrOfGroups() + ", replicas="
+                + required.replicas()
+                + "; change the fsynced topics first");
     }
 
     private static boolean isInternal(String name, TopicRequestHandler topics) {

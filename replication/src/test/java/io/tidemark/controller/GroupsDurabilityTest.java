@@ -106,7 +106,7 @@ class GroupsDurabilityTest {
                 reassign(GroupsTopic.NAME, 1, 2))) {
             String result =
                     assertInstanceOf(AdminResult.Rejected.class, ask(request)).toString();
-            assertTrue(result.contains("min.isr=2 and 3 replicas; change the fsynced topics first"), result);
+            assertTrue(result.contains("min.isr=2, replicas=3; change the fsynced topics first"), result);
         }
         ask(reassign("t", 1, 2));
         ask(reassign(GroupsTopic.NAME, 1, 2));
