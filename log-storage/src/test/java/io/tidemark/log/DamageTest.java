@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DamageTest {
     private static final boolean IS_WHOLE = Boolean.getBoolean("tidemark.damage.whole");
     private static final long SEED = Long.getLong("tidemark.damage.seed", 1);
-    private static final int SAMPLE_ONE_IN = Integer.getInteger("tidemark.damage.oneIn", 200);
+    private static final int SAMPLE_ONE_IN = Integer.getInteger("tidemark.damage.oneIn", 40);
 
     @ParameterizedTest
     @CsvSource({"CLOSE,false", "CLOSE,true", "KILL,false", "KILL,true", "POWER_FAILURE,false", "POWER_FAILURE,true"})
@@ -61,14 +61,21 @@ class DamageTest {
                 new Case(sample, name, "older copy " + sample.older.indexOf(older), older.get(name)).run(failures);
             }
         }
-        for (int at = 0; at < bytes.length; at++) {
+        // Nothing reads the content of the reserve.
+        final int length = name.startsWith("tidemark.reserve/") ? 1 : bytes.length;
+        final List<Integer> lastBytes = sample.batches().stream()
+                .filter(batch -> batch.file().equals(name))
+                .map(batch -> batch.position() + batch.size() - 1)
+                .toList();
+        for (int at = 0; at < length; at++) {
             final byte[] changed = bytes.clone();
             final int mask = random.nextBoolean() ? 1 << random.nextInt(8) : random.nextInt(1, 256);
             changed[at] = (byte) (changed[at] ^ mask);
             if (random.nextInt(SAMPLE_ONE_IN) == 0 || IS_WHOLE) {
                 new Case(sample, name, "byte " + at + " xor " + mask, changed).run(failures);
             }
-            if (random.nextInt(SAMPLE_ONE_IN) == 0 || IS_WHOLE || at == 0) {
+            // Without its last byte, a batch can end with the batch that is the value of its record.
+            if (random.nextInt(SAMPLE_ONE_IN) == 0 || IS_WHOLE || at == 0 || lastBytes.contains(at)) {
                 new Case(sample, name, "cut at " + at, Arrays.copyOf(bytes, at)).run(failures);
             }
         }

@@ -192,7 +192,7 @@ final class SampleLog {
             final String name = path.getFileName().toString();
             if (disk.isDirectory(path)) {
                 read(disk, path).forEach((inner, bytes) -> content.put(name + "/" + inner, bytes));
-            } else if (!name.equals(".lock") && !name.equals("tidemark.reserve")) {
+            } else if (!name.equals(".lock")) {
                 try (FileHandle file = disk.open(path, OpenMode.READ)) {
                     final ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
                     file.read(bytes, 0);

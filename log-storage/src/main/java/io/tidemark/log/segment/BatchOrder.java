@@ -58,9 +58,10 @@ public final class BatchOrder {
     /** Whether a whole batch at this position matches its checksum. */
     public static boolean isIntact(DirectBuffer buffer, int at, int limit) {
         final int size = sizeAt(buffer, at, limit);
-        if (size < 0) {
-            return false;
-        }
+        return size >= 0 && matchesChecksum(buffer, at, size);
+    }
+
+    private static boolean matchesChecksum(DirectBuffer buffer, int at, int size) {
         // Copied first, because checksumming an inaccessible mapped page crashes the JVM.
         final byte[] chunk = new byte[Math.min(size, CHUNK_BYTES)];
         final CRC32C crc = new CRC32C();
@@ -102,7 +103,16 @@ public final class BatchOrder {
             return search(buffer, isInDoubt ? after : next, limit, baseOffset, endOffset);
         }
         final long skipped = isIntact ? size : BatchDescriptor.HEADER_LENGTH;
-        return search(buffer, (int) Math.min(limit, from + skipped), limit, baseOffset, endOffset);
+        final int found = search(buffer, (int) Math.min(limit, from + skipped), limit, baseOffset, endOffset);
+        // Unless only its length is wrong, a batch that reaches beyond the limit was cut, and the rest is its content.
+        return found < limit && reachesBeyond(buffer, from, limit) && !matchesChecksum(buffer, from, found - from)
+                ? limit
+                : found;
+    }
+
+    private static boolean reachesBeyond(DirectBuffer buffer, int at, int limit) {
+        return buffer.getByte(at + BatchDescriptor.MAGIC) == BatchDescriptor.MAGIC_VALUE
+                && BatchDescriptor.sizeInBytes(buffer, at) > limit - at;
     }
 
     private static int search(DirectBuffer buffer, int from, int limit, long baseOffset, long endOffset) {
