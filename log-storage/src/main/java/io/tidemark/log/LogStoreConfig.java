@@ -27,8 +27,9 @@ import java.util.OptionalInt;
  * @param retentionInterval maximum time between retention checks, 0 or more; default 30 s. A check runs earlier when a
  *     log outgrows its {@code retentionBytes}, or the logs have grown by a sixteenth of {@code bytesMax}.
  * @param bytesMax maximum total size of all open logs; default {@link LogConfig#UNLIMITED}. Above it, compacted
- *     logs are compacted, and then the oldest closed segments of any log whose policy deletes are deleted, with a
- *     warning. If the other logs alone reach it, those with {@link CleanupPolicy#NONE} reject appends.
+ *     logs are compacted, and then the oldest closed segments of logs with limited retention are deleted, with a
+ *     warning. If the other logs alone exceed it, the largest topic with unlimited retention loses segments, down to
+ *     an equal share of it, and logs with {@link CleanupPolicy#NONE} reject appends.
  *     Large active segments are rolled early if active segments use
  *     more than half. Failed and unopened logs do not count, so that no record is deleted to make room for them.
  * @param reserveBytes disk space to keep free, 0 or more; default {@link #RESERVE_BY_DISK}: 5% of the disk, at most 1

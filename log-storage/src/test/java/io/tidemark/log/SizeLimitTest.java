@@ -89,6 +89,58 @@ class SizeLimitTest {
         assertTrue(table.store.sizeBytes() <= LIMIT);
     }
 
+    private static LogConfig.Builder unlimited() {
+        return LogConfig.builder().retentionAge(LogConfig.FOREVER).segmentBytes(4 * LIMIT);
+    }
+
+    private void flood(Log log) {
+        for (int round = 0; round < 30; round++) {
+            append(log, 100, 1, VALUE);
+            table.time.pass(Duration.ofSeconds(1));
+            table.maintain();
+        }
+        maintainForAWhile();
+    }
+
+    @Test
+    void shouldTakeOnlyFromLimitedRetentionWhileTheRestFits() {
+        openTable();
+        final Log ledger = open("ledger", unlimited());
+        append(ledger, 800, 1, VALUE);
+
+        flood(open("clicks", unlimited().retentionAge(Duration.ofDays(7))));
+
+        assertEquals(0, ledger.logStartOffset());
+        assertTrue(table.store.sizeBytes() <= LIMIT);
+    }
+
+    @Test
+    void shouldTakeFromTheLargestUnlimitedTopic() {
+        openTable();
+        final Log ledger = open("ledger", unlimited());
+        append(ledger, 400, 1, VALUE);
+        final Log clicks = open("clicks", unlimited());
+
+        flood(clicks);
+
+        assertEquals(0, ledger.logStartOffset());
+        assertTrue(clicks.sizeBytes() > LIMIT / 3 && table.store.sizeBytes() <= LIMIT);
+    }
+
+    @Test
+    void shouldKeepAnUnlimitedTopicsShareFromLogsThatDeleteNothing() {
+        final Log prices = openTable();
+        final Log ledger = open("ledger", unlimited());
+        append(ledger, 400, 1, VALUE);
+
+        fill(open("events", unlimited().cleanupPolicy(CleanupPolicy.NONE)));
+        assertTrue(table.store.sizeBytes() <= LIMIT);
+        append(prices, 1500, 1500, VALUE);
+        maintainForAWhile();
+
+        assertEquals(0, ledger.logStartOffset());
+    }
+
     @Test
     void shouldRejectAppendsUntilRecordsAreDeleted() {
         openTable();

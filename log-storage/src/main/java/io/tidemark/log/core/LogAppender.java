@@ -186,8 +186,8 @@ public final class LogAppender {
         }
         if (sizeLimit.appliesTo(state.config())) {
             sizeLimit.take(state.partition(), length);
-            rollForSizeLimit();
         }
+        rollForSizeLimit();
         startEpoch(leaderEpoch);
         final boolean isStamped = rules.timestampType() == TimestampType.APPEND_TIME
                 || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index), rules.timestampDifferenceMax());
@@ -205,7 +205,7 @@ public final class LogAppender {
     }
 
     private void rollForSizeLimit() {
-        if (state.view().active().size() >= sizeLimit.segmentBytesMax()) {
+        if (sizeLimit.rollsEarly(state) && state.view().active().size() >= sizeLimit.segmentBytesMax()) {
             state.setRollRequested(true);
         }
     }
@@ -262,9 +262,7 @@ public final class LogAppender {
             if (baseOffset > end && !hasGapMarker) {
                 markGap();
             }
-            if (sizeLimit.appliesTo(state.config())) {
-                rollForSizeLimit();
-            }
+            rollForSizeLimit();
             if (epoch > latest) {
                 state.changeEpochs(epochs -> epochs.with(epoch, baseOffset));
             }

@@ -132,6 +132,11 @@ public final class LogRetention {
         // Without the delete policy, not even the store's size limit may advance the log start.
         final boolean deletes = state.config().cleanupPolicy().deletes();
         facts.begin(view.startOffset(), end, deletes ? limit : Math.min(limit, view.startOffset()));
+        if (!deletes) {
+            facts.markUndeletable();
+        } else if (SizeLimit.isUnlimited(state.config(), state.retentionRules())) {
+            facts.markUnlimited(state.partition().topic());
+        }
         for (int i = 0; i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
             facts.add(segment.baseOffset(), segment.size(), storedAt(segment, nowMs));

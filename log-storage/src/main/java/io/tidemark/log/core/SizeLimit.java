@@ -5,17 +5,21 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.retention.SizeLimitPolicy;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Admits appends to the logs that are never cleaned up, while the logs that retention may not delete fit the store's
- * size limit. Appends add to a counter, which is recomputed after anything else has changed a size. Thread-safe.
+ * Admits appends to the logs that are never cleaned up, while the records that the store may not delete fit its size
+ * limit. Appends add to a counter, which is recomputed after anything else has changed a size. Thread-safe.
  */
 public final class SizeLimit {
-    /** Segments for each such log in a full store. Only whole segments free space. */
+    /** Segments for each log without limited retention in a full store. Only whole segments free space. */
     private static final int SEGMENTS = 8;
 
     private final long bytesMax;
@@ -32,6 +36,18 @@ public final class SizeLimit {
 
     boolean appliesTo(LogConfig config) {
         return bytesMax != LogConfig.UNLIMITED && config.cleanupPolicy() == CleanupPolicy.NONE;
+    }
+
+    static boolean isUnlimited(LogConfig config, RetentionRules rules) {
+        return config.cleanupPolicy().deletes()
+                && rules.ageMaxMs() == Long.MAX_VALUE
+                && rules.bytesMax() == Long.MAX_VALUE;
+    }
+
+    /** Returns whether a log rolls at {@link #segmentBytesMax}. */
+    boolean rollsEarly(LogState log) {
+        return bytesMax != LogConfig.UNLIMITED
+                && (appliesTo(log.config()) || isUnlimited(log.config(), log.retentionRules()));
     }
 
     /** Counts a new batch, or throws if it does not fit. */
@@ -60,11 +76,21 @@ public final class SizeLimit {
         isStale = false;
         long bytes = 0;
         int limited = 0;
+        final Map<String, Long> unlimited = new HashMap<>();
         for (final Log log : logs.get()) {
-            if (!log.isFailed() && !log.config().cleanupPolicy().deletes()) {
+            if (log.isFailed()) {
+                continue;
+            }
+            if (!log.config().cleanupPolicy().deletes()) {
                 bytes += log.sizeBytes();
                 limited += appliesTo(log.config()) ? 1 : 0;
+            } else if (isUnlimited(log.config(), LogMaintenance.of(log).retentionRules())) {
+                unlimited.merge(log.partition().topic(), log.sizeBytes(), Long::sum);
+                limited++;
             }
+        }
+        for (final long topicBytes : unlimited.values()) {
+            bytes += Math.min(topicBytes, SizeLimitPolicy.shareOf(bytesMax, unlimited.size()));
         }
         keptBytes.set(bytes);
         segmentBytesMax = Math.max(LogConfig.EXTENT_BYTES_MIN, bytesMax / SEGMENTS / Math.max(1, limited));

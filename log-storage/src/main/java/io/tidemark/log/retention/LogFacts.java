@@ -1,6 +1,7 @@
 package io.tidemark.log.retention;
 
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The input to retention for one log: its offsets and segments, oldest first. Contains no client timestamps. Reused to
@@ -16,6 +17,8 @@ public final class LogFacts {
     private long startOffset;
     private long endOffset;
     private long limitOffset;
+    private boolean hasLimitedRetention;
+    private @Nullable String unlimitedTopic;
 
     public LogFacts() {}
 
@@ -25,6 +28,38 @@ public final class LogFacts {
         startOffset = start;
         endOffset = end;
         limitOffset = limit;
+        hasLimitedRetention = true;
+        unlimitedTopic = null;
+    }
+
+    /** Marks a log whose policy does not delete. */
+    public void markUndeletable() {
+        hasLimitedRetention = false;
+    }
+
+    /** Marks a log whose policy deletes, but whose retention has no limit. */
+    public void markUnlimited(String topic) {
+        hasLimitedRetention = false;
+        unlimitedTopic = topic;
+    }
+
+    boolean hasLimitedRetention() {
+        return hasLimitedRetention;
+    }
+
+    /** Returns the topic that {@link #markUnlimited} has named, or null. */
+    @Nullable
+    String unlimitedTopic() {
+        return unlimitedTopic;
+    }
+
+    /** Returns the size of the segments that remain without the oldest ones. */
+    public long bytesWithout(int dropped) {
+        long bytes = 0;
+        for (int i = dropped; i < segmentCount; i++) {
+            bytes += sizeBytes(i);
+        }
+        return bytes;
     }
 
     public void add(long baseOffset, long sizeBytes, long storedAtMs) {

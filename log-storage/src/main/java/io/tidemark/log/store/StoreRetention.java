@@ -13,6 +13,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionDecision;
 import io.tidemark.log.retention.RetentionPolicy;
+import io.tidemark.log.retention.SizeLimitPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,7 +107,7 @@ public final class StoreRetention {
 
     /** Applies the size limit. It compacts first, and deletes nothing for bytes that compaction has yet to examine. */
     private List<RetentionDecision> capped(boolean isCompacted, long nowMs) {
-        final boolean isFull = remainingBytes(decisions) > bytesMax || isRejecting;
+        final boolean isFull = SizeLimitPolicy.remainingBytes(facts, decisions) > bytesMax || isRejecting;
         if (isFull && !isCompacted && round.begin(logs, facts, bytesMax, nowMs)) {
             return decisions;
         }
@@ -117,19 +118,9 @@ public final class StoreRetention {
                     .compactableBytes(facts.get(i), decisions.get(i).dropped(), nowMs);
         }
         final long allowed = bytesMax + Math.min(compactable, Long.MAX_VALUE - bytesMax);
-        final List<RetentionDecision> capped = RetentionPolicy.capped(facts, decisions, allowed);
+        final List<RetentionDecision> capped = SizeLimitPolicy.capped(facts, decisions, allowed);
         announce(capped, allowed, nowMs);
         return capped;
-    }
-
-    private long remainingBytes(List<RetentionDecision> decided) {
-        long bytes = 0;
-        for (int i = 0; i < facts.size(); i++) {
-            for (int j = decided.get(i).dropped(); j < facts.get(i).segmentCount(); j++) {
-                bytes += facts.get(i).sizeBytes(j);
-            }
-        }
-        return bytes;
     }
 
     private void announce(List<RetentionDecision> capped, long allowedBytes, long nowMs) {

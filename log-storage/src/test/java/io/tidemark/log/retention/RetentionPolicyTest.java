@@ -147,17 +147,17 @@ class RetentionPolicyTest {
         final List<LogFacts> logs = List.of(one, two, uncommitted);
         final RetentionDecision nothing = RetentionDecision.KEEP;
         final List<RetentionDecision> none = Collections.nCopies(3, nothing);
-        assertEquals(none, RetentionPolicy.capped(logs, none, 80));
+        assertEquals(none, SizeLimitPolicy.capped(logs, none, 80));
         assertEquals(
-                List.of(nothing, new RetentionDecision(1, false), nothing), RetentionPolicy.capped(logs, none, 79));
+                List.of(nothing, new RetentionDecision(1, false), nothing), SizeLimitPolicy.capped(logs, none, 79));
         assertEquals(
                 List.of(new RetentionDecision(2, true), new RetentionDecision(1, false), nothing),
-                RetentionPolicy.capped(logs, none, 50));
+                SizeLimitPolicy.capped(logs, none, 50));
         assertEquals(
                 List.of(new RetentionDecision(2, true), new RetentionDecision(2, true), nothing),
-                RetentionPolicy.capped(logs, none, 0));
+                SizeLimitPolicy.capped(logs, none, 0));
         final List<RetentionDecision> some = List.of(new RetentionDecision(1, false), nothing, nothing);
-        assertEquals(some, RetentionPolicy.capped(logs, some, 70));
+        assertEquals(some, SizeLimitPolicy.capped(logs, some, 70));
     }
 
     // Only active segments that exceed their share are rolled.
@@ -170,13 +170,13 @@ class RetentionPolicyTest {
         final RetentionDecision nothing = RetentionDecision.KEEP;
         final RetentionDecision roll = new RetentionDecision(0, true);
         final List<RetentionDecision> none = Collections.nCopies(4, nothing);
-        assertEquals(none, RetentionPolicy.capped(logs, none, 200));
-        assertEquals(List.of(nothing, roll, nothing, nothing), RetentionPolicy.capped(logs, none, 199));
-        assertEquals(List.of(nothing, roll, roll, nothing), RetentionPolicy.capped(logs, none, 100));
+        assertEquals(none, SizeLimitPolicy.capped(logs, none, 200));
+        assertEquals(List.of(nothing, roll, nothing, nothing), SizeLimitPolicy.capped(logs, none, 199));
+        assertEquals(List.of(nothing, roll, roll, nothing), SizeLimitPolicy.capped(logs, none, 100));
         // Expired segments do not count towards the limit.
         assertEquals(
                 List.of(nothing, roll, nothing, nothing),
-                RetentionPolicy.capped(logs, List.of(nothing, roll, nothing, nothing), 120));
-        assertEquals(List.of(), RetentionPolicy.capped(List.of(), List.of(), 0));
+                SizeLimitPolicy.capped(logs, List.of(nothing, roll, nothing, nothing), 120));
+        assertEquals(List.of(), SizeLimitPolicy.capped(List.of(), List.of(), 0));
     }
 }
