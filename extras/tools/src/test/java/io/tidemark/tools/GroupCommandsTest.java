@@ -3,6 +3,7 @@ package io.tidemark.tools;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +18,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.Terminal;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -84,6 +86,27 @@ final class GroupCommandsTest {
     }
 
     @Test
+    void shouldWarnThatAPipeCanHoldCommittedRecords() throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Tidemark.class.getName()));
+        command.addAll(List.of(arguments("consume --topic jobs --group g --timeout 0.1")));
+        Process piped = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(piped.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(0, piped.waitFor(), output);
+        assertTrue(output.startsWith("warning: records are committed once they are in the pipe"), output);
+
+        assertEquals(
+                "",
+                CommandRun.of(arguments("consume --topic jobs --group h --timeout 0.1"))
+                        .err());
+    }
+
+    @Test
     void shouldResetOffsets() {
         client.admin().deleteRecords("jobs", 0, 1);
         assertReset("--topic jobs --to end", 5);
@@ -97,6 +120,23 @@ final class GroupCommandsTest {
         assertReset("--to 4 --partition 1", 1);
         assertEquals(List.of("9"), succeed("consume --topic jobs --partition 1 --group g --max 1"));
         assertEquals(List.of("3"), succeed("consume --topic jobs --partition 1 --from 1 --group g --max 1"));
+    }
+
+    @Test
+    void shouldPrintCommandsThatUndoAReset() {
+        succeed("group reset-offsets g --topic jobs --partition 1 --to 2 --execute");
+        var before = client.admin().listConsumerGroupOffsets("g");
+
+        for (String options : List.of("--topic jobs --to end", "--partition 1 --shift-by -1")) {
+            CommandRun run = CommandRun.of(arguments("group reset-offsets g " + options));
+            assertNotEquals(before, client.admin().listConsumerGroupOffsets("g"));
+            run.err()
+                    .lines()
+                    .filter(line -> line.startsWith("  tidemark "))
+                    .forEach(line -> succeed(line.substring("  tidemark ".length())));
+            assertEquals(before, client.admin().listConsumerGroupOffsets("g"), run.describe());
+        }
+        assertFails("group reset-offsets g --to end --execute --dry-run", 2, "either --execute or --dry-run");
     }
 
     @Test

@@ -107,6 +107,10 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         }
         checkFrom();
         ConsumerConfig config = config(file);
+        if (group != null && terminal().isPiped() && max == Long.MAX_VALUE) {
+            err().println("warning: records are committed once they are in the pipe, so the group skips any that its"
+                    + " reader leaves unread; use --max instead of head");
+        }
         try (Shutdown shutdown = Shutdown.graceful(SHUTDOWN_GRACE);
                 Client client = cluster.connect();
                 Consumer consumer = client.consumer(config);

@@ -8,6 +8,7 @@ import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.KafkaOptions;
+import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.system.CommandFailure;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +55,14 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
     @Option(names = "--dry-run", description = "Print the new offsets without storing them.")
     private boolean dryRun;
 
+    @Option(names = "--execute", description = "Store the new offsets. This is the default, unlike in Kafka's tool.")
+    private boolean execute;
+
     @Override
     public void run() {
+        if (execute && dryRun) {
+            throw usageError("specify either --execute or --dry-run");
+        }
         Target target = target();
         try (Client client = cluster.connect();
                 Consumer consumer = client.consumer()) {
@@ -72,6 +80,36 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
                 admin.alterConsumerGroupOffsets(group, offsets);
             }
             offsets.forEach((name, offset) -> print(name, previous.get(name), offset));
+            if (!dryRun) {
+                printUndo(previous, offsets);
+            }
+        }
+    }
+
+    /** Only all offsets of a topic can be deleted, so its other offsets are set again afterwards. */
+    private void printUndo(
+            Map<TopicPartition, OffsetAndMetadata> previous, Map<TopicPartition, OffsetAndMetadata> stored) {
+        String name = group.matches("\\w[\\w.-]*") ? group : "'" + group.replace("'", "'\\''") + "'";
+        List<String> added = stored.keySet().stream()
+                .filter(partition -> !previous.containsKey(partition))
+                .map(TopicPartition::topic)
+                .distinct()
+                .toList();
+        List<String> commands = new ArrayList<>();
+        added.forEach(topic -> commands.add("delete " + name + " --topic " + topic));
+        for (TopicPartition known :
+                previous.keySet().stream().sorted(Partitions.ORDER).toList()) {
+            long before = Objects.requireNonNull(previous.get(known)).offset();
+            OffsetAndMetadata now = stored.get(known);
+            if (added.contains(known.topic()) || (now != null && now.offset() != before)) {
+                commands.add("reset-offsets " + name + " --topic " + known.topic() + " --partition " + known.partition()
+                        + " --to " + before);
+            }
+        }
+        if (!commands.isEmpty()) {
+            out().flush();
+            err().println("the offsets are stored; to undo that, run with the same connection options:");
+            commands.forEach(command -> err().println(SafeText.escape("  tidemark group " + command)));
         }
     }
 
