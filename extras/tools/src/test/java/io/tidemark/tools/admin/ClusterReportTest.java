@@ -115,7 +115,7 @@ class ClusterReportTest {
                 .toList();
         TopicDescription topic = new TopicDescription("t", new UUID(1, 2), partitions, Map.of());
         ClusterReport report = ClusterReport.of(CLUSTER, List.of(topic));
-        ClusterHealth health = ClusterHealth.of(report, Map.of());
+        ClusterHealth health = ClusterHealth.of(report, Map.of(), new EnsembleReport(List.of()));
         String line = "no leader for t-0, t-1, t-2, t-3, t-4, t-5, t-6, t-7, t-8, t-9 and 1 more: why";
         String field = "\"offlineReason\":\"why\"";
 
