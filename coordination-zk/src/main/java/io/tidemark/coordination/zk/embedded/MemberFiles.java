@@ -183,8 +183,7 @@ final class MemberFiles extends FileTxnSnapLog {
                 var unused = fail(failed);
             }
         };
-        background = new Thread(Thread.currentThread().getThreadGroup(), task, "zookeeper-log-fsync");
-        background.setDaemon(true);
+        background = SystemSeam.newDaemonThread("zookeeper-log-fsync", task);
         background.start();
     }
 
