@@ -74,6 +74,7 @@ class PowerFailureTest {
         assertEquals(RecordLoss.NONE, cluster.state(TOPIC, 0).loss());
     }
 
+    // RP-30
     @Test
     void shouldNameTheMissingBrokerUntilTheTopicSettlesForAMajority() throws IOException {
         create("all", 2);

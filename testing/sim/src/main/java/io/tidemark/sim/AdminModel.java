@@ -43,7 +43,8 @@ final class AdminModel {
         this.sometimes = sometimes;
     }
 
-    private record SeenTopic(String id, int partitions, int minIsr, boolean grows, BigInteger fixed) {}
+    private record SeenTopic(
+            String id, int partitions, int minIsr, boolean needsHalf, boolean grows, BigInteger fixed) {}
 
     boolean exists(String name) {
         return topics.containsKey(name);
@@ -116,6 +117,9 @@ final class AdminModel {
                     Json.text(object, "topicId"),
                     (int) Json.number(object, "partitions"),
                     (int) Json.number(object, "minIsr"),
+                    Json.text(object, "durability").equals("FSYNCED")
+                            && object.get("config2") instanceof Map<?, ?> config
+                            && "majority".equals(config.get("recovery.quorum")),
                     Boolean.TRUE.equals(object.get("grows")),
                     new BigInteger(object.get("fixedPartitions") instanceof String bits ? bits : "0", 16));
             if (before != null && (!before.id.equals(next.id) || next.partitions < before.partitions)) {
@@ -247,7 +251,8 @@ final class AdminModel {
             if (record.isr().size() < record.assignment().size()) {
                 return "the ISR lacks members: partition=" + i + ", " + record;
             }
-            int minIsr = Math.min(topic.minIsr, record.assignment().size());
+            int replicas = record.assignment().size();
+            int minIsr = Math.max(Math.min(topic.minIsr, replicas), topic.needsHalf ? (replicas + 1) / 2 : 1);
             boolean isRaised = name.equals(GroupsTopic.NAME) && record.fsynced() && record.minIsr() > minIsr;
             if (record.minIsr() != minIsr && !isRaised) {
                 return "the partition's min ISR differs from the topic's: partition=" + i + ", minIsr="

@@ -106,7 +106,8 @@ final class DirectoryFaults implements FaultFamily {
         }
         processes.kill(broker);
         cluster.oracle().onDirectoryReplaced(broker);
-        if (fault.number() % 2 == 0) {
+        // A majority whose only member is reverted without evidence loses records (R7d).
+        if (fault.number() % 2 == 0 || cluster.hasMajorityRule) {
             broker.restore(snapshot);
         } else {
             broker.revertDisk(snapshot);

@@ -8,6 +8,9 @@ import java.util.List;
  * the topic is FSYNCED, power fails only if an intact ISR member remains.
  */
 final class ProcessFaults implements FaultFamily {
+    /** How much later one broker returns from a power failure if a majority can continue without it. */
+    private static final long LATE_NS = 9_000_000_000L;
+
     private static final long TAIL_NS = 200_000_000L;
     private static final double[] CLOCK_RATES = {0.25, 0.5, 2, 4};
 
@@ -164,7 +167,8 @@ final class ProcessFaults implements FaultFamily {
         }
         for (SimBroker each : cluster.brokers()) {
             if (each.isRunning()) {
-                powerFail(each, fault.durationNs() + each.id * 10_000_000L);
+                long lateNs = cluster.hasMajorityRule && each == broker ? LATE_NS : 0;
+                powerFail(each, fault.durationNs() + each.id * 10_000_000L + lateNs);
             }
         }
         nemesis.reached("power failed everywhere at once");

@@ -5,9 +5,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Checks every stored partition state and every transition between states (I-14, I-15, C-01, C-04). */
 final class RecordRules {
+    static final String MAJORITY_ELECTION = "leader elected by a majority after a power failure";
+
     private RecordRules() {}
 
     static void checkShape(int partition, SeenRecord record) {
@@ -143,6 +146,10 @@ final class RecordRules {
         }
         if (process != null && entry < process.intactSince()) {
             sometimes.reached("leader elected on flushed data after a power failure");
+            if (Stream.concat(before.isr().stream(), before.elr().stream())
+                    .anyMatch(member -> !registered.containsKey(member.broker()))) {
+                sometimes.reached(MAJORITY_ELECTION);
+            }
         }
         sometimes.reached("leader changed");
         if (inElr >= 0) {

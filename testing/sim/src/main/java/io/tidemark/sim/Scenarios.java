@@ -33,6 +33,7 @@ final class Scenarios {
             IsrScenarios.class,
             LiveMoveScenarios.class,
             MachineScenarios.class,
+            MajorityScenarios.class,
             MoveScenarios.class,
             NameScenarios.class,
             OutageScenarios.class,

@@ -42,6 +42,9 @@ final class SimBroker {
 
     private static final int PORT = 7000;
     private static final Duration SCRUB_INTERVAL = Duration.ofSeconds(10);
+    /** Short enough for a majority to elect a leader between two faults. */
+    private static final Duration MAJORITY_WAIT = Duration.ofMillis(300);
+
     private static final int PART_BYTES_MAX = 3000;
     private static final String OWNER = "partition.metadata";
 
@@ -336,7 +339,9 @@ final class SimBroker {
                 .batchBytesMax(parameters.batchBytes())
                 .scrubInterval(SCRUB_INTERVAL)
                 .flushBytes(SimFlushes.flushBytes(parameters))
-                .controller(settings -> settings.withLeaderRebalanceInterval(parameters.rebalanceInterval()))
+                .controller(settings -> settings.withLeaderRebalanceInterval(parameters.rebalanceInterval())
+                        .withLeaderElectionWaitTime(
+                                cluster.hasMajorityRule ? MAJORITY_WAIT : settings.leaderElectionWaitTime()))
                 .build();
     }
 

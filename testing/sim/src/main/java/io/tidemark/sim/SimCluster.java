@@ -30,6 +30,8 @@ final class SimCluster implements AutoCloseable {
 
     /** If not empty, consumers that are opened later read from the nearest replica, and have this rack. */
     String clientRack = "";
+    /** Whether the topic under load recovers with a majority. Set before the brokers start. */
+    boolean hasMajorityRule;
 
     private final History history = new History();
     private final Oracle oracle;

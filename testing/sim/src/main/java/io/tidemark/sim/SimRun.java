@@ -136,7 +136,14 @@ final class SimRun {
             cluster.brokers().forEach(broker -> broker.rack = "r" + broker.id);
             cluster.clientRack = "r3";
         }
+        cluster.hasMajorityRule = parameters.fsynced() && new SplittableRandom(seed ^ 0x5eed0090L).nextBoolean();
         start(cluster);
+        if (cluster.hasMajorityRule) {
+            SimClient client = cluster.clients().get(0);
+            cluster.await(
+                    START_BOUND_NS,
+                    client.client().alterTopic(SimClient.TOPIC, Map.of("recovery.quorum", "majority"))::isDone);
+        }
         CompactionWorkload compaction = seed % 10 == 9 ? new CompactionWorkload(cluster) : null;
         if (compaction != null) {
             compaction.work(new SplittableRandom(seed ^ 0x5eed0c01L));

@@ -54,6 +54,7 @@ final class Sometimes {
         "ISR grew",
         "ISR shrank",
         "leader changed",
+        RecordRules.MAJORITY_ELECTION,
         "leader elected on flushed data after a power failure",
         "leader moved away",
         "leader restarted and elected again",
