@@ -51,8 +51,10 @@ public interface Admin {
      *
      * @param topic the topic to create
      * @return true if it was created; false if it exists and {@link NewTopic#ifNotExists} is set
-     * @throws TidemarkException if the topic exists or the request is rejected; with reason {@code REPLICAS_NOT_READY}
-     *     if the topic was created but the brokers named in the message did not reply in time
+     * @throws TidemarkException if the topic exists or the request is rejected; with the retriable reason
+     *     {@code TOO_FEW_BROKERS} if the brokers that it needs did not start in time; with reason
+     *     {@code REPLICAS_NOT_READY} if the topic was created but the brokers named in the message did not reply in
+     *     time
      */
     boolean createTopic(NewTopic topic);
 

@@ -266,7 +266,9 @@ public final class AdminCommands {
         } else if (result instanceof AdminResult.Busy busy) {
             rejection = Map.entry(ErrorCode.BACK_PRESSURE, busy.message());
         } else if (result instanceof AdminResult.Rejected rejected) {
-            rejection = Map.entry(ErrorCode.INVALID_REQUEST, rejected.message());
+            rejection = Map.entry(
+                    rejected.lacksBrokers() ? ErrorCode.TOO_FEW_BROKERS : ErrorCode.INVALID_REQUEST,
+                    rejected.message());
         } else {
             throw new IllegalArgumentException("not a rejection: result=" + result);
         }

@@ -4,6 +4,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.RecordError;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
@@ -135,7 +136,7 @@ final class CompletionStage {
         byte[] recordErrors = event.bytes;
         if (event.type == EventType.PRODUCE
                 && recordErrors != null
-                && source.connection().isInProcess()) {
+                && (source.connection().isInProcess() || source.peerVersion() >= RecordError.SINCE_VERSION)) {
             encodeProduce(event.correlationId, code, -1, -1, message);
             source.connection()
                     .send(writer.buffer(), 0, writer.length(), new UnsafeBuffer(recordErrors), 0, recordErrors.length);

@@ -120,6 +120,10 @@ final class InboundConnection implements ConnectionHandler, LaneService.Client, 
         session = newSession;
     }
 
+    int peerVersion() {
+        return peerVersion;
+    }
+
     void peerVersion(int version) {
         peerVersion = version;
     }

@@ -83,7 +83,7 @@ final class RecordCheck implements RecordSummaryHandler {
     public void onRecord(long timestamp, boolean hasKey, int sizeInBytes) {
         largestBytes = Math.max(largestBytes, sizeInBytes);
         if (requiresKeys && !hasKey) {
-            add(() -> "a compacted topic requires keys, but field=key of the record is null");
+            add(() -> RecordError.NO_KEY);
         } else if (timestamp < NO_TIMESTAMP) {
             hasInvalidTimestamp = true;
             add(() -> "the record's timestamp is negative: timestamp=" + timestamp);

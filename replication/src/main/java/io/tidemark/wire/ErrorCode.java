@@ -110,7 +110,9 @@ public enum ErrorCode {
     /** The caller lacks the right for this request. */
     AUTHORIZATION_FAILED(50, false, "the caller lacks the right for this request"),
     /** A record's timestamp is further from the leader's clock than its topic allows. */
-    INVALID_TIMESTAMP(51, false, "a record's timestamp is outside the limits of its topic");
+    INVALID_TIMESTAMP(51, false, "a record's timestamp is outside the limits of its topic"),
+    /** The request is valid, but needs brokers that are not running. */
+    TOO_FEW_BROKERS(52, true, "the request needs brokers that are not running; nothing was changed");
 
     private static final ErrorCode[] CODES = values();
 
@@ -146,8 +148,12 @@ public enum ErrorCode {
         return code >= 0 && code < CODES.length ? CODES[code] : INTERNAL;
     }
 
-    /** Returns this code, or a general one that is equally retriable if the peer's schema version lacks it. */
+    /** Returns this code, or a general one if the peer's schema version lacks it. */
     public ErrorCode forPeer(int schemaVersion) {
+        if (this == TOO_FEW_BROKERS) {
+            // Older peers would repeat the request until it times out, and then report an unknown outcome.
+            return schemaVersion >= 3 ? this : INVALID_REQUEST;
+        }
         int sinceVersion = code <= RECORDS_LOST.code ? 0 : code <= AUTHORIZATION_FAILED.code ? 1 : 2;
         if (schemaVersion >= sinceVersion) {
             return this;

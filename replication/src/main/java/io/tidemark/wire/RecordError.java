@@ -7,12 +7,16 @@ import java.util.List;
 import org.agrona.DirectBuffer;
 
 /**
- * A record that caused its batch to be rejected. A list of them is the payload of an in-process produce reply, from
- * which the Kafka listener builds its own.
+ * A record that caused its batch to be rejected. A list of them is the payload of the produce reply.
  *
  * @param index the record's position in the batch, from 0
  */
 public record RecordError(int index, String message) {
+    /** The schema version from which a peer gets the list. */
+    public static final int SINCE_VERSION = 3;
+    /** The message for a missing key, by which a producer tells it from an invalid timestamp in the same batch. */
+    public static final String NO_KEY = "a compacted topic requires keys, but field=key of the record is null";
+
     /** Encodes each error as its index, the length of its message, and the message in UTF-8. */
     public static byte[] encode(List<RecordError> errors) {
         List<byte[]> messages = errors.stream()
@@ -33,7 +37,12 @@ public record RecordError(int index, String message) {
         List<RecordError> errors = new ArrayList<>();
         int at = index;
         while (at < index + length && errors.size() < countMax) {
-            int bytes = buffer.getInt(at + Integer.BYTES, FrameDescriptor.BYTE_ORDER);
+            int left = index + length - at - 2 * Integer.BYTES;
+            int bytes = left < 0 ? -1 : buffer.getInt(at + Integer.BYTES, FrameDescriptor.BYTE_ORDER);
+            if (bytes < 0 || bytes > left) {
+                throw new WireFormatException(
+                        "a record error exceeds its reply: message=ProduceReply, field=payload, value=" + bytes);
+            }
             String message = buffer.getStringWithoutLengthUtf8(at + 2 * Integer.BYTES, bytes);
             errors.add(new RecordError(buffer.getInt(at, FrameDescriptor.BYTE_ORDER), message));
             at += 2 * Integer.BYTES + bytes;

@@ -216,7 +216,7 @@ class ClusterTest {
         cluster.start(1);
         RawClient.Created created = create("orders", 1);
 
-        assertEquals(ErrorCode.INVALID_REQUEST, created.code());
+        assertEquals(ErrorCode.TOO_FEW_BROKERS, created.code());
         assertTrue(
                 created.message()
                         .startsWith("too few brokers for the replication factor: topic=orders, replicationFactor=3,"

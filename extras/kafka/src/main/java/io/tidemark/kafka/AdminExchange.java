@@ -134,13 +134,13 @@ final class AdminExchange {
     /**
      * Has the controller change a topic, and waits for this broker to see the change and for any new leaders.
      *
-     * @param checks select Kafka's code if the controller rejects the command, for which it has only one code
+     * @param checks select Kafka's code if the controller rejects the command, for which its own are too general
      */
     void changeTopic(AdminCommand command, Runnable checks, BiConsumer<AdminOutcome, AdminReply> onDone) {
         Optional<TopicState> before = broker.image().topic(command.topic());
         send(command, reply -> {
             AdminOutcome outcome = AdminOutcome.of(reply);
-            if (reply.code() == ErrorCode.INVALID_REQUEST) {
+            if (reply.code() == ErrorCode.INVALID_REQUEST || reply.code() == ErrorCode.TOO_FEW_BROKERS) {
                 AdminOutcome local = AdminOutcome.ofChecks(checks);
                 onDone.accept(local.isOk() ? outcome : new AdminOutcome(local.error(), reply.message()), reply);
             } else if (outcome.isOk() && reply.code() != ErrorCode.NO_CHANGE) {
@@ -182,7 +182,9 @@ final class AdminExchange {
             return;
         }
         call.session().admin(command, reply -> {
-            if (!reply.code().retriable() || reply.code() == ErrorCode.UNKNOWN_TOPIC) {
+            if (!reply.code().retriable()
+                    || reply.code() == ErrorCode.UNKNOWN_TOPIC
+                    || reply.code() == ErrorCode.TOO_FEW_BROKERS) {
                 onReply.accept(reply);
             } else if (TimeUnit.NANOSECONDS.toMillis(broker.nowNs() - startNs) + RETRY_MS < timeoutMs) {
                 call.session().schedule(RETRY_MS, () -> send(command, onReply));

@@ -56,6 +56,7 @@ final class KafkaErrors {
             case NOT_CONTROLLER -> Errors.NOT_CONTROLLER;
             case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
             case INVALID_REQUEST -> Errors.INVALID_REQUEST;
+            case TOO_FEW_BROKERS -> Errors.INVALID_REPLICATION_FACTOR;
             case UNSUPPORTED_VERSION -> Errors.UNSUPPORTED_VERSION;
             case STORAGE_ERROR -> Errors.KAFKA_STORAGE_ERROR;
             case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;

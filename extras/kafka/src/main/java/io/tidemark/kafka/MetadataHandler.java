@@ -130,7 +130,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
             call.session().admin(command, reply -> {
                 if (reply.code() == ErrorCode.AUTHORIZATION_FAILED) {
                     errorIfMissing.put(name, Errors.TOPIC_AUTHORIZATION_FAILED);
-                } else if (reply.code() == ErrorCode.INVALID_REQUEST) {
+                } else if (reply.code() == ErrorCode.INVALID_REQUEST || reply.code() == ErrorCode.TOO_FEW_BROKERS) {
                     // A producer fails at once on an invalid topic, but waits for an unknown one.
                     boolean isNameUnusable = DiskNames.rejection(name, broker.image(), errorIfMissing.keySet())
                             .isPresent();

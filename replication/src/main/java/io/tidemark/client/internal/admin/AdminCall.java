@@ -82,7 +82,8 @@ public final class AdminCall extends Call<AdminReply> {
             fail(new UnknownTopicException(message));
         } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
             fail(new AuthorizationException(message));
-        } else if (code.retriable()) {
+        } else if (code.retriable() && code != ErrorCode.TOO_FEW_BROKERS) {
+            // The controller has already waited for missing brokers.
             metadata.refresh();
             retry(code, code + ": " + message);
         } else {
@@ -101,6 +102,7 @@ public final class AdminCall extends Call<AdminReply> {
             case UNKNOWN_TOPIC,
                     TOPIC_EXISTS,
                     INVALID_REQUEST,
+                    TOO_FEW_BROKERS,
                     NO_CHANGE,
                     BACK_PRESSURE,
                     UNSUPPORTED_VERSION,

@@ -273,7 +273,7 @@ final class ClientProducer implements Producer {
             try {
                 batch.append(timestamp, key, value, headers);
             } finally {
-                endAppend(queue, callback);
+                endAppend(queue, callback, key != null);
             }
         }
     }
@@ -299,7 +299,7 @@ final class ClientProducer implements Producer {
             try {
                 batch.appendBuffers(timestamp, key, value, headers);
             } finally {
-                endAppend(queue, callback);
+                endAppend(queue, callback, key != null);
             }
         }
     }
@@ -325,7 +325,7 @@ final class ClientProducer implements Producer {
             try {
                 batch.appendBuffers(timestamp, key, value, headers);
             } finally {
-                endAppend(queue, callback);
+                endAppend(queue, callback, key != null);
             }
         }
     }
@@ -346,7 +346,7 @@ final class ClientProducer implements Producer {
             try {
                 batch.append(timestamp, value, index, length);
             } finally {
-                endAppend(queue, callback);
+                endAppend(queue, callback, false);
             }
         }
     }
@@ -361,8 +361,11 @@ final class ClientProducer implements Producer {
             final BatchBuilder batch = beginAppend(queue, bytes);
             try {
                 batch.append(timestamp, key, record.value(), record.headers());
+                if (record.timestamp() != null) {
+                    queue.onOwnTimestamp(timestamp);
+                }
             } finally {
-                endAppend(queue, callback);
+                endAppend(queue, callback, key != null);
             }
         }
     }
@@ -516,8 +519,8 @@ final class ClientProducer implements Producer {
         }
     }
 
-    private void endAppend(PartitionQueue queue, OffsetCallback callback) {
-        if (queue.endAppend(callback)) {
+    private void endAppend(PartitionQueue queue, OffsetCallback callback, boolean hasKey) {
+        if (queue.endAppend(callback, hasKey)) {
             sender.onNewBatch(queue);
         }
     }

@@ -23,7 +23,7 @@ final class LateFailures {
                 quietUntilNs = nowNs;
             }
             unlogged = failure;
-            records += batch.recordCount();
+            records += batch.failedCount();
             tick(nowNs);
         }
     }

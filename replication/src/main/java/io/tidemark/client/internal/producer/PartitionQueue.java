@@ -204,16 +204,21 @@ final class PartitionQueue {
         areLimitsKnown = value;
     }
 
+    /** Notes that the application chose the timestamp of the record that is being appended. */
+    void onOwnTimestamp(long timestamp) {
+        Objects.requireNonNull(open).onOwnTimestamp(timestamp);
+    }
+
     /**
      * Unlocks the queue after {@link #beginAppend}.
      *
      * @param callback of the record; dropped if no record was appended
      * @return whether the record is the first of its batch, which the sender must be told of
      */
-    boolean endAppend(OffsetCallback callback) {
+    boolean endAppend(OffsetCallback callback, boolean hasKey) {
         try {
             final ProducerBatch batch = Objects.requireNonNull(open);
-            if (batch.endAppend(callback)) {
+            if (batch.endAppend(callback, hasKey)) {
                 appendedCount++;
                 if (batch.recordCount() == 1) {
                     hasBatches = true;
@@ -414,6 +419,26 @@ final class PartitionQueue {
             }
         }
         return false;
+    }
+
+    /** Client thread only. */
+    boolean hasUnknownOutcome() {
+        for (ProducerBatch batch : window) {
+            if (batch.isOutcomeUnknown()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether all batches before this one in the window are done. Client thread only. */
+    boolean isFirstUnsettled(ProducerBatch batch) {
+        for (ProducerBatch earlier : window) {
+            if (earlier == batch || earlier.state() != ProducerBatch.State.DONE) {
+                return earlier == batch;
+            }
+        }
+        return true;
     }
 
     /** Invokes, in order, the callbacks of batches on their way to a confirmed leader. Client thread only. */

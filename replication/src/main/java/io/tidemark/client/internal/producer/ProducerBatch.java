@@ -7,9 +7,12 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientMetrics;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.RecordError;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +63,18 @@ final class ProducerBatch {
     private boolean sent;
     private boolean maybeStored;
     private boolean stamped;
+    /** Whether the bytes are complete, with the producer fields and the checksum. */
+    private boolean isSealed;
+
+    private boolean lacksKey;
+    private long earliestTimestamp;
+    private long latestTimestamp;
+    private boolean goesAlone;
+    private @Nullable BatchParts parts;
+    private boolean needsNextPart;
+    private boolean isPartMaybeStored;
+    private long producerId;
+    private short producerEpoch;
     private boolean isReported;
     private int baseSequence;
     private long retryAtNs;
@@ -116,6 +131,13 @@ final class ProducerBatch {
         sent = false;
         maybeStored = false;
         stamped = false;
+        isSealed = false;
+        lacksKey = false;
+        earliestTimestamp = Long.MAX_VALUE;
+        latestTimestamp = -1;
+        goesAlone = false;
+        parts = null;
+        needsNextPart = false;
         isReported = false;
         baseSequence = -1;
         retryAtNs = nowNs;
@@ -136,6 +158,9 @@ final class ProducerBatch {
         builder.resetTo(smaller.builder);
         callbackCount = smaller.callbackCount;
         lastStored = smaller.lastStored;
+        lacksKey = smaller.lacksKey;
+        earliestTimestamp = smaller.earliestTimestamp;
+        latestTimestamp = smaller.latestTimestamp;
         distinctCallbacks = smaller.distinctCallbacks;
         System.arraycopy(smaller.callbacks, 0, callbacks, 0, callbackCount);
         Arrays.fill(smaller.callbacks, 0, callbackCount, null);
@@ -164,7 +189,7 @@ final class ProducerBatch {
     }
 
     /** Stores the callback of the record just appended. Returns false if the append threw and added no record. */
-    boolean endAppend(OffsetCallback callback) {
+    boolean endAppend(OffsetCallback callback, boolean hasKey) {
         if (builder.recordCount() == callbackCount) {
             return false;
         }
@@ -175,12 +200,56 @@ final class ProducerBatch {
                 recordsMax = 0;
             }
         }
+        lacksKey |= !hasKey;
         callbackCount++;
         return true;
     }
 
+    /** Notes a timestamp that the application chose. */
+    void onOwnTimestamp(long timestamp) {
+        if (timestamp >= 0) {
+            earliestTimestamp = Math.min(earliestTimestamp, timestamp);
+            latestTimestamp = Math.max(latestTimestamp, timestamp);
+        }
+    }
+
+    boolean hasOwnTimestamps() {
+        return latestTimestamp >= 0;
+    }
+
+    long earliestTimestamp() {
+        return earliestTimestamp;
+    }
+
+    long latestTimestamp() {
+        return latestTimestamp;
+    }
+
+    boolean lacksKey() {
+        return lacksKey;
+    }
+
     int recordCount() {
+        return callbackCount;
+    }
+
+    /** Returns the number of records in {@link #buffer}, which after a rejection holds only a part of them. */
+    int sentCount() {
         return builder.recordCount();
+    }
+
+    /** Returns the number of records that are neither stored nor failed. */
+    int openCount() {
+        return parts == null ? callbackCount : parts.openCount();
+    }
+
+    /** Whether the batch was or may be rejected, so that later ones would overtake its valid records. */
+    boolean goesAlone() {
+        return state != State.DONE && (goesAlone || parts != null);
+    }
+
+    void goesAlone(boolean value) {
+        goesAlone = value;
     }
 
     long createdNs() {
@@ -201,6 +270,11 @@ final class ProducerBatch {
      */
     boolean maybeStored() {
         return maybeStored;
+    }
+
+    /** Whether the batch is incomplete and may be stored. */
+    boolean isOutcomeUnknown() {
+        return state == State.IN_FLIGHT || (state == State.TO_SEND && maybeStored);
     }
 
     boolean wasSent() {
@@ -226,19 +300,35 @@ final class ProducerBatch {
     }
 
     /** Sets the producer id, epoch and base sequence, which are -1 without idempotence. */
-    void stamp(long producerId, short producerEpoch, int sequence) {
+    void stamp(long id, short epoch, int sequence) {
+        producerId = id;
+        producerEpoch = epoch;
         baseSequence = sequence;
-        if (stamped || compression != null) {
-            builder.restamp(producerId, producerEpoch, sequence);
-        } else {
-            builder.build(producerId, producerEpoch, sequence);
-        }
         stamped = true;
+        isSealed = false;
     }
 
-    /** Whether {@link #stamp} was called. A failed allocation can leave a batch in the window without that. */
     boolean isStamped() {
         return stamped;
+    }
+
+    /** Puts the next part of a rejected batch into the buffer, unless that was done before. */
+    void writePart() {
+        if (needsNextPart && parts != null) {
+            parts.writeNext(builder);
+            needsNextPart = false;
+        }
+    }
+
+    /** Completes the bytes of a stamped batch. */
+    void seal() {
+        builder.build(producerId, producerEpoch, baseSequence);
+        isSealed = true;
+    }
+
+    /** Whether the bytes can be sent as they are. */
+    boolean isSealed() {
+        return isSealed;
     }
 
     /** Starts to compress the records, unless that was done before. */
@@ -285,32 +375,89 @@ final class ProducerBatch {
         lastCode = code;
         lastFailure = reason;
         maybeStored |= stored;
+        isPartMaybeStored |= stored;
         retryAtNs = atNs;
     }
 
     /** Marks the batch as stored at a base offset, which is -1 if unknown. */
     void succeed(long offset) {
-        state = State.DONE;
-        baseOffset = offset;
+        if (parts == null) {
+            state = State.DONE;
+            baseOffset = offset;
+            return;
+        }
+        parts.onStored(offset);
+        if (baseSequence >= 0) {
+            baseSequence = (baseSequence + sentCount()) & Integer.MAX_VALUE;
+        }
+        nextPart(parts);
+    }
+
+    /**
+     * Whether the records can be sent again in other parts. These reuse the batch's sequences, so if the whole batch is
+     * stored after all, each counts as the duplicate that it is. An earlier part that is stored after all would make
+     * other records count as duplicates.
+     */
+    boolean maySplit() {
+        return parts == null ? callbackCount > 1 : !isPartMaybeStored;
+    }
+
+    /** Fails the invalid records of a rejected attempt, and schedules the others. See {@link BatchParts#onRejected}. */
+    void reject(
+            ErrorCode code,
+            String text,
+            List<RecordError> invalid,
+            BiFunction<ErrorCode, String, TidemarkException> reason) {
+        if (!isSealed) {
+            builder.build(-1, (short) -1, -1);
+        }
+        final BatchParts split = parts == null ? new BatchParts(builder) : parts;
+        split.onRejected(code, text, invalid, reason);
+        parts = split;
+        nextPart(split);
+    }
+
+    private void nextPart(BatchParts split) {
+        needsNextPart = split.openCount() > 0;
+        state = needsNextPart ? State.TO_SEND : State.DONE;
+        isSealed = false;
+        isPartMaybeStored = false;
+        compression = null;
+    }
+
+    /** Returns the number of failed records of a batch that is done. */
+    int failedCount() {
+        if (parts != null) {
+            return parts.failedCount();
+        }
+        return failure == null ? 0 : callbackCount;
     }
 
     void fail(TidemarkException reason) {
         state = State.DONE;
         failure = reason;
+        if (parts != null) {
+            parts.failOpen(reason);
+        }
     }
 
     void countIn(ClientMetrics metrics, long nowNs) {
-        if (failure == null) {
-            metrics.onSent(recordCount(), length(), nowNs - createdNs);
-        } else {
-            metrics.onSendFailed(recordCount());
+        final int failed = failedCount();
+        if (failed < callbackCount) {
+            metrics.onSent(callbackCount - failed, parts == null ? length() : parts.length(), nowNs - createdNs);
+        }
+        if (failed > 0) {
+            metrics.onSendFailed(failed);
         }
     }
 
     /** Returns the failure if the callbacks were invoked before it was known, and otherwise null. */
     @Nullable
     TidemarkException unreportedFailure() {
-        return isReported ? failure : null;
+        if (!isReported) {
+            return null;
+        }
+        return parts == null ? failure : parts.firstFailure();
     }
 
     /** Ends the batch's use, after invoking the callbacks. */
@@ -332,14 +479,22 @@ final class ProducerBatch {
                 callback = callbacks[i];
                 callbacks[i] = null;
             }
-            final long offset = baseOffset < 0 ? baseOffset : baseOffset + i;
+            final long offset = offsetOf(i);
             try {
-                Objects.requireNonNull(callback).onOffset(topic, partition, offset, failure);
+                Objects.requireNonNull(callback)
+                        .onOffset(topic, partition, offset, parts == null ? failure : parts.failure(i));
             } catch (Throwable thrown) {
                 logFailure(topic, partition, offset, thrown);
             }
             agent.clearInterrupt();
         }
+    }
+
+    private long offsetOf(int record) {
+        if (parts != null) {
+            return parts.offset(record);
+        }
+        return baseOffset < 0 ? baseOffset : baseOffset + record;
     }
 
     private static void logFailure(String topic, int partition, long offset, Throwable thrown) {

@@ -33,6 +33,8 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import org.agrona.concurrent.EpochClock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * <p>At most {@link PartitionQueue#WINDOW_MAX} batches per partition are in flight. They complete in send order and are
  * retried in that order with their original sequences. The broker rejects a batch that overtakes a lost one, and it is
  * retried after it. Without idempotence it cannot, so only one batch is in flight until the leader has stored one.
+ *
+ * <p>The valid records of a rejected batch are sent again as {@link BatchParts}, with the batch's sequences, which keep
+ * later batches from overtaking them. Without idempotence, no batch is sent behind one whose rejection is likely.
  *
  * <p>A batch enters the window before it is compressed, and takes its sequences afterwards. No later batch passes it.
  *
@@ -69,6 +74,7 @@ final class Sender {
     private final long lingerNs;
     private final ProducerIdentity identity;
     private final ClientAgent agent;
+    private final EpochClock epochClock;
     /** A stack linked through the queues, so that a send allocates no node. */
     private final AtomicReference<@Nullable PartitionQueue> newlyListed = new AtomicReference<>();
 
@@ -101,6 +107,7 @@ final class Sender {
         this.pool = pool;
         this.compression = compression;
         this.agent = context.agent();
+        this.epochClock = context.epochClock();
         this.connections = context.connections();
         this.metadata = context.metadata();
         this.calls = context.calls();
@@ -187,7 +194,7 @@ final class Sender {
                 active.remove(active.size() - 1);
             }
         }
-        if (identity.isDraining() && isUnambiguous()) {
+        if (identity.isDraining() && active.stream().noneMatch(PartitionQueue::hasUnknownOutcome)) {
             identity.drained();
         }
         return work;
@@ -211,8 +218,7 @@ final class Sender {
 
     /** Under a backlog, a partial batch keeps filling until the partition's earlier batches are completed. */
     private int send(PartitionQueue queue, boolean hasBacklog) {
-        final BrokerConnection connection =
-                queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
+        final BrokerConnection connection = leaderOf(queue);
         if (connection == null || !connection.readyOrConnect(nowNs)) {
             metadata.refresh();
             return 0;
@@ -230,13 +236,16 @@ final class Sender {
                 if (!Deadlines.passed(nowNs, batch.retryAtNs()) || !maySend(queue, connection)) {
                     return sent;
                 }
-                if (batch.isStamped()) {
+                if (batch.isSealed()) {
                     send(queue, batch, connection);
                 } else if (!sendFirstTime(queue, batch, connection)) {
                     isCompressing = true;
                     break;
                 }
                 sent++;
+            }
+            if (holdsBackOthers(batch)) {
+                return sent;
             }
         }
         while (window.size() < PartitionQueue.WINDOW_MAX && identity.isReady() && maySend(queue, connection)) {
@@ -254,12 +263,20 @@ final class Sender {
             }
             isCompressing = isCompressing || !sendFirstTime(queue, batch, connection);
             sent++;
+            if (holdsBackOthers(batch)) {
+                break;
+            }
         }
         return sent;
     }
 
+    private boolean holdsBackOthers(ProducerBatch batch) {
+        return batch.goesAlone() && !identity.isIdempotent();
+    }
+
     /** Sends or fails a batch, or returns false while it must wait. A failure affects its records only. */
     private boolean sendFirstTime(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
+        batch.writePart();
         if (compression != null) {
             final Compressors.Job job = batch.compress(compression);
             if (!job.isDone()) {
@@ -268,6 +285,7 @@ final class Sender {
             final TidemarkException failure = job.failure(queue.topic(), queue.partition());
             if (failure != null) {
                 batch.fail(failure);
+                gap(batch);
                 return true;
             }
         }
@@ -276,11 +294,17 @@ final class Sender {
             final BatchSizeLimit limit =
                     TopicBatchLimit.on(connection, metadata.view().topic(queue.topic()));
             if (batch.length() > limit.bytes()
-                    && (batch.recordCount() == 1 || batch.length() > connection.batchBytesMax())) {
+                    && (batch.sentCount() == 1 || batch.length() > connection.batchBytesMax())) {
                 return failTooLarge(queue, batch, limit);
             }
         }
-        stamp(queue, batch);
+        if (!batch.isStamped()) {
+            stamp(queue, batch);
+        }
+        batch.seal();
+        if (!identity.isIdempotent()) {
+            batch.goesAlone(Rejections.isLikely(queue, batch, metadata.view().topic(queue.topic()), epochClock.time()));
+        }
         send(queue, batch, connection);
         return true;
     }
@@ -291,21 +315,29 @@ final class Sender {
     }
 
     /**
-     * Fails a batch that the leader would reject, before it takes sequences or is reported as sent. Returns false until
-     * the metadata has been refreshed, because the topic's limit may have been raised.
+     * Splits a batch that the leader would reject, or fails its only record before that takes a sequence or is reported
+     * as sent. Returns false while the batch must wait for its next part, or for a refresh of the metadata, because the
+     * topic's limit may have been raised.
      */
     private boolean failTooLarge(PartitionQueue queue, ProducerBatch batch, BatchSizeLimit limit) {
         if (metadata.refreshesSince(batch.tooLargeSince(metadata.mark())) == 0) {
             metadata.refresh();
             return false;
         }
-        batch.fail(new TidemarkException(
-                ErrorCode.BATCH_TOO_LARGE,
-                "record too large: topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
-                        + batch.recordCount() + ", sizeBytes=" + batch.length() + ", batchBytesMax=" + limit.bytes()
-                        + ", " + limit.advice(),
-                null));
-        return true;
+        final String text = "record too large: topic=" + queue.topic() + ", partition=" + queue.partition()
+                + ", records=" + batch.sentCount() + ", sizeBytes=" + batch.length() + ", batchBytesMax="
+                + limit.bytes() + ", " + limit.advice();
+        final boolean maybeStored = batch.maybeStored();
+        final BiFunction<ErrorCode, String, TidemarkException> failure =
+                (code, why) -> new TidemarkException(code, why, null, maybeStored);
+        if (batch.maySplit()) {
+            batch.reject(ErrorCode.BATCH_TOO_LARGE, text, List.of(), failure);
+            agent.wakeUp();
+        } else {
+            batch.fail(failure.apply(ErrorCode.BATCH_TOO_LARGE, text));
+        }
+        gap(batch);
+        return batch.state() == ProducerBatch.State.DONE;
     }
 
     private long lingerNow() {
@@ -327,7 +359,7 @@ final class Sender {
 
     private void stamp(PartitionQueue queue, ProducerBatch batch) {
         final InitProducerIdCall.Granted granted = identity.granted();
-        final int sequence = identity.isIdempotent() ? queue.takeSequences(identity.term(), batch.recordCount()) : -1;
+        final int sequence = identity.isIdempotent() ? queue.takeSequences(identity.term(), batch.openCount()) : -1;
         batch.stamp(granted.producerId(), granted.producerEpoch(), sequence);
     }
 
@@ -399,8 +431,7 @@ final class Sender {
 
     /** Fails the waiting batches if their leader rejects the client, which retrying would not change. */
     private int failWithoutAccess(PartitionQueue queue) {
-        final BrokerConnection leader =
-                queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
+        final BrokerConnection leader = leaderOf(queue);
         TidemarkException failure = connections.authenticationFailure(leader, nowNs);
         if (failure == null && metadata.isDenied(queue.topic())) {
             // The cached leader may be gone, so no reply would report the denial.
@@ -429,12 +460,8 @@ final class Sender {
         return complete(queue);
     }
 
-    private static boolean isOutcomeUnknown(ProducerBatch batch) {
-        return batch.maybeStored() || batch.state() == ProducerBatch.State.IN_FLIGHT;
-    }
-
     private void failUndelivered(PartitionQueue queue, ProducerBatch batch, String why, String limit) {
-        final boolean open = isOutcomeUnknown(batch);
+        final boolean open = batch.isOutcomeUnknown();
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
                 + batch.recordCount() + ", " + limit + ", lastFailure="
                 + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
@@ -456,16 +483,17 @@ final class Sender {
     }
 
     private String failureOfRoute(PartitionQueue queue) {
-        final BrokerConnection connection =
-                queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
-        return connection == null
-                ? "the partition has no live leader"
-                : connection.address() + ": " + connection.lastFailure();
+        final BrokerConnection leader = leaderOf(queue);
+        return leader == null ? "the partition has no live leader" : leader.address() + ": " + leader.lastFailure();
+    }
+
+    private @Nullable BrokerConnection leaderOf(PartitionQueue queue) {
+        return queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
     }
 
     /** A batch that had sequences and is not known to be stored leaves a gap that only a new epoch can close. */
     private void gap(ProducerBatch batch) {
-        if (batch.baseSequence() >= 0) {
+        if (batch.baseSequence() >= 0 && batch.state() == ProducerBatch.State.DONE && batch.failedCount() > 0) {
             identity.raiseEpoch(false);
         }
     }
@@ -490,18 +518,6 @@ final class Sender {
         return count;
     }
 
-    private boolean isUnambiguous() {
-        for (PartitionQueue queue : active) {
-            for (ProducerBatch batch : queue.window()) {
-                if (batch.state() == ProducerBatch.State.IN_FLIGHT
-                        || (batch.state() == ProducerBatch.State.TO_SEND && batch.maybeStored())) {
-                    return false;
-                }
-            }
-        }
-        return true;
-    }
-
     /** Fails all incomplete batches and rejects further records. */
     void failAll(Iterable<PartitionQueue> queues, TidemarkException failure) {
         for (PartitionQueue queue : queues) {
@@ -514,7 +530,7 @@ final class Sender {
             }
             for (ProducerBatch left : window) {
                 if (left.state() != ProducerBatch.State.DONE) {
-                    left.fail(isOutcomeUnknown(left) ? failure.withUnknownOutcome() : failure);
+                    left.fail(left.isOutcomeUnknown() ? failure.withUnknownOutcome() : failure);
                 }
             }
             complete(queue);
@@ -532,7 +548,10 @@ final class Sender {
         final String text = reply.message();
         queue.route().isConfirmed(code == ErrorCode.NONE);
         switch (ReplyKind.of(code)) {
-            case STORED -> batch.succeed(config.acks() == Acks.NONE ? RecordPosition.NO_OFFSET : baseOffset);
+            case STORED -> {
+                batch.succeed(config.acks() == Acks.NONE ? RecordPosition.NO_OFFSET : baseOffset);
+                gap(batch);
+            }
             case RETRY_NOT_STORED, RETRY_MAYBE_STORED -> {
                 retry(batch, code, text, ReplyKind.of(code) == ReplyKind.RETRY_MAYBE_STORED);
                 checkRetries(queue, batch);
@@ -544,15 +563,7 @@ final class Sender {
                 gap(batch);
             }
             case REJECTED -> {
-                final String message = "rejected by the broker: topic=" + queue.topic() + ", partition="
-                        + queue.partition() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text);
-                batch.fail(
-                        batch.maybeStored()
-                                ? new DeliveryTimeoutException(
-                                        code,
-                                        "outcome unknown, " + message + "; an earlier attempt may have been stored",
-                                        true)
-                                : new TidemarkException(code, message, null));
+                Rejections.apply(queue, batch, code, text, frame);
                 gap(batch);
             }
         }
@@ -583,7 +594,7 @@ final class Sender {
     }
 
     private void onSequenceRejected(PartitionQueue queue, ProducerBatch batch, ErrorCode code, String text) {
-        if (isFirstUnsettled(queue, batch) || identity.isDraining()) {
+        if (queue.isFirstUnsettled(batch) || identity.isDraining()) {
             if (batch.maybeStored()) {
                 batch.fail(new DeliveryTimeoutException("outcome unknown, the broker cannot detect a duplicate: topic="
                         + queue.topic() + ", partition=" + queue.partition() + ", records=" + batch.recordCount()
@@ -594,18 +605,6 @@ final class Sender {
         if (batch.state() != ProducerBatch.State.DONE) {
             retry(batch, code, text, false);
         }
-    }
-
-    private static boolean isFirstUnsettled(PartitionQueue queue, ProducerBatch batch) {
-        for (ProducerBatch earlier : queue.window()) {
-            if (earlier == batch) {
-                return true;
-            }
-            if (earlier.state() != ProducerBatch.State.DONE) {
-                return false;
-            }
-        }
-        return true;
     }
 
     /** One send of a batch, waiting for its reply. */
@@ -640,30 +639,6 @@ final class Sender {
                 checkRetries(queue, batch);
                 metadata.refresh();
             }
-        }
-    }
-
-    /** Classifies an error code by its effect on the batch. */
-    private enum ReplyKind {
-        STORED,
-        RETRY_NOT_STORED,
-        RETRY_MAYBE_STORED,
-        SEQUENCE,
-        DENIED,
-        REJECTED;
-
-        static ReplyKind of(ErrorCode code) {
-            return switch (code) {
-                case NONE, DUPLICATE_SEQUENCE -> STORED;
-                case UNKNOWN_TOPIC, STALE_EPOCH, UNKNOWN_EPOCH, NOT_ENOUGH_REPLICAS, CORRUPT_BATCH, BACK_PRESSURE ->
-                    RETRY_NOT_STORED;
-                // INTERNAL also stands for codes that this version does not know.
-                case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL ->
-                    RETRY_MAYBE_STORED;
-                case OUT_OF_ORDER_SEQUENCE, UNKNOWN_PRODUCER, STALE_PRODUCER_EPOCH -> SEQUENCE;
-                case AUTHORIZATION_FAILED -> DENIED;
-                default -> REJECTED;
-            };
         }
     }
 }

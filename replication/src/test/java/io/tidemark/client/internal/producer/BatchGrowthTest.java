@@ -53,7 +53,7 @@ class BatchGrowthTest {
         BatchBuilder builder = queue.beginAppend(VALUE.length, () -> 0);
         if (builder != null) {
             builder.append(0, null, VALUE);
-            queue.endAppend((topic, partition, offset, failure) -> {});
+            queue.endAppend((topic, partition, offset, failure) -> {}, false);
         }
         return builder != null;
     }
