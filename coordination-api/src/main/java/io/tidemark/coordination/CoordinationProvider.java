@@ -44,4 +44,10 @@ public interface CoordinationProvider {
     default Optional<CoordinationServer> serve(URI uri, CoordinationServer.Config config) {
         return Optional.empty();
     }
+
+    /** Implements {@link Coordinations#forceNewEnsemble}. By default rejects the URI. */
+    default void forceNewEnsemble(URI uri, CoordinationServer.Config config) {
+        throw new IllegalArgumentException(
+                "this back end has no embedded members: scheme=" + scheme() + "; use a zk+embedded:// URI");
+    }
 }

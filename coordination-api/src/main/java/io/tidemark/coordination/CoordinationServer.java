@@ -3,8 +3,10 @@ package io.tidemark.coordination;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * One member of a coordination service that runs in this JVM, started by {@link Coordinations#serve}. Thread-safe. The
@@ -15,11 +17,13 @@ public interface CoordinationServer extends AutoCloseable {
      * The settings of a member, apart from the URI.
      *
      * @param id selects this host's member in the URI; a broker passes its id
-     * @param directory where the member stores its data; the caller must have exclusive use of it
+     * @param directory where the member stores its data, which it locks
      * @param security the TLS files for the member's ports, and the credentials that its clients use
      * @param sessionTtl the TTL of the clients' sessions, within which the service should replace a silent leader
      * @param name the name of the member's thread
      * @param onFailure is called at most once, if the member stops by itself
+     * @param clusterId returns the cluster that this host belongs to, once that is known; members of different clusters
+     *     reject each other. It must not block.
      */
     record Config(
             int id,
@@ -27,7 +31,19 @@ public interface CoordinationServer extends AutoCloseable {
             CoordinationSecurity security,
             Duration sessionTtl,
             String name,
-            Consumer<CoordinationException> onFailure) {}
+            Consumer<CoordinationException> onFailure,
+            Supplier<Optional<String>> clusterId) {
+        /** Creates the settings of a host that belongs to no known cluster. */
+        public Config(
+                int id,
+                Path directory,
+                CoordinationSecurity security,
+                Duration sessionTtl,
+                String name,
+                Consumer<CoordinationException> onFailure) {
+            this(id, directory, security, sessionTtl, name, onFailure, Optional::empty);
+        }
+    }
 
     /** Returns a stage that completes when the member first belongs to a quorum, and fails if it stops before. */
     CompletionStage<Void> joined();
@@ -52,6 +68,11 @@ public interface CoordinationServer extends AutoCloseable {
     /** Returns whether the member belongs to a quorum that serves a client. Never blocks. By default true. */
     default boolean hasSessions() {
         return true;
+    }
+
+    /** Returns the first cluster id that the host of any member brought, once this one has joined. By default empty. */
+    default Optional<String> clusterId() {
+        return Optional.empty();
     }
 
     /** Stops the member and waits a bounded time for its threads. Idempotent. Keeps the interrupt flag. */

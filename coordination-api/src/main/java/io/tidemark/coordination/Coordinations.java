@@ -78,6 +78,18 @@ public final class Coordinations {
         return provider(parsed).memberHosts(parsed, id);
     }
 
+    /**
+     * Makes this host's stopped member the only one of a new ensemble that has its data, after a majority was lost.
+     * Writes that the member lacks are lost, and the former members are rejected from then on.
+     *
+     * @throws IllegalArgumentException if the URI is invalid or its back end has no embedded members
+     * @throws CoordinationException if the member runs or is empty, or another one reports a quorum or later data
+     */
+    public static void forceNewEnsemble(String uri, CoordinationServer.Config config) {
+        URI parsed = parse(uri);
+        provider(parsed).forceNewEnsemble(parsed, config);
+    }
+
     private static CoordinationProvider provider(URI uri) {
         String scheme = uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT);
         Set<String> known = new TreeSet<>();

@@ -106,7 +106,7 @@ final class BrokerLifecycle {
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
         config = DefaultRetention.resolve(config, opened.life());
         if (shared.isEmpty()) {
-            embedded.start(config, stopped -> fail(String.valueOf(stopped.getMessage()), stopped));
+            embedded.start(config, opened.life(), stopped -> fail(String.valueOf(stopped.getMessage()), stopped));
         }
         recoverLogs(opened);
         embedded.awaitQuorum(config);

@@ -5,8 +5,10 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.log.StoreLife;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -25,14 +27,17 @@ final class EmbeddedCoordination {
     private volatile @Nullable CoordinationServer server;
 
     /** Starts the member. The data directory must be locked. */
-    void start(BrokerConfig config, Consumer<CoordinationException> onFailure) {
+    void start(BrokerConfig config, StoreLife directory, Consumer<CoordinationException> onFailure) {
+        // Reading it again may wait for the disk.
+        Optional<String> bound = directory.identity().clusterId();
         CoordinationServer.Config settings = new CoordinationServer.Config(
                 config.brokerId(),
                 config.dataDirectory().resolve(LocalMetadata.DIRECTORY),
                 config.coordinationSecurity(),
                 config.sessionTtl(),
                 BrokerAgents.threadName(config, "coordination-server"),
-                onFailure);
+                onFailure,
+                () -> bound.or(() -> directory.identity().clusterId()));
         try {
             server = Coordinations.serve(config.coordination(), settings).orElse(null);
         } catch (IllegalArgumentException | CoordinationException rejected) {

@@ -1,6 +1,7 @@
 package io.tidemark.coordination.local;
 
 import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.spi.LockFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.AsynchronousFileChannel;

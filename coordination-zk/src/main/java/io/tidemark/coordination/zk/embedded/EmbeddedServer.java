@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -57,6 +58,7 @@ final class EmbeddedServer implements CoordinationServer {
     private volatile String waitingFor = "the embedded ZooKeeper has no quorum yet";
     private volatile List<EnsembleMember> states = List.of();
     private volatile boolean hasSessions;
+    private volatile String clusterId = "";
     private long lastQuorumNs;
     private long nextWarningNs;
     private long nextDiskWarningNs = nanoClock.getAsLong();
@@ -67,7 +69,7 @@ final class EmbeddedServer implements CoordinationServer {
         this.own = own;
         this.config = config;
         addresses = new MemberAddresses(own, members.bind());
-        path = config.directory().resolve("zookeeper");
+        path = MemberDirectory.of(config);
         threads = new MemberThreads(config.name(), this::fail);
         stateWriter = new StateWriter(config, own, members.clientUri());
         thread = threads.newThread(this::run);
@@ -112,6 +114,11 @@ final class EmbeddedServer implements CoordinationServer {
     }
 
     @Override
+    public Optional<String> clusterId() {
+        return Optional.of(clusterId).filter(id -> !id.isEmpty());
+    }
+
+    @Override
     public void close() {
         stopRequest.countDown();
         if (thread.equals(Thread.currentThread())) {
@@ -132,10 +139,15 @@ final class EmbeddedServer implements CoordinationServer {
     }
 
     private void run() {
-        runPeer();
-        try {
-            while (awaitSpace()) {
-                runPeer();
+        try (IdentityFile file = IdentityFile.lock(path)) {
+            Membership membership = new Membership(members, config, file);
+            boolean runs = !membership.identity().isRemoved();
+            while (runs) {
+                runPeer(membership);
+                runs = !membership.identity().isRemoved() && (failure.get() == null ? awaitThreads() : awaitSpace());
+            }
+            if (membership.identity().isRemoved()) {
+                leave(membership);
             }
         } catch (Throwable thrown) {
             failure.set(thrown);
@@ -143,20 +155,47 @@ final class EmbeddedServer implements CoordinationServer {
         reportEnd();
     }
 
-    /** Runs the member from its files until it fails or is closed. */
-    private void runPeer() {
+    /** Returns whether the next peer should start. */
+    private boolean awaitThreads() {
+        if (stopRequest.getCount() > 0) {
+            var unused = threads.awaitEnd();
+        }
+        return stopRequest.getCount() > 0;
+    }
+
+    /** A broker that is running keeps running without its member. */
+    private void leave(Membership membership) throws InterruptedException {
+        String removed = "the member was removed from its ensemble: id=" + own.id() + ", members="
+                + membership.roster() + "; start this broker with the others' addresses and the scheme zk, or move the"
+                + " directory away and add the member again";
+        Greeter.announceRemoval(membership, config.security().tls().orElse(null), stopRequest);
+        if (!joined.isDone()) {
+            throw new CoordinationException(removed);
+        }
+        // The broker then reports the ensemble like one that never ran a member.
+        states = List.of();
+        waitingFor = removed;
+        LOG.warn("{}", removed);
+        outage = new CompletableFuture<>();
+        stopRequest.await();
+    }
+
+    /** Runs the member from its files until it fails, is closed, or needs another peer. */
+    private void runPeer(Membership membership) {
         MemberPeer peer = null;
         try {
             LibraryClasses.initialize(X509Util.class);
             LibraryClasses.initialize(NIOServerCnxnFactory.class);
             MemberThreads.interceptExits();
-            checkAddresses();
-            MemberDirectory directory = new MemberDirectory(path, members.all().size());
+            checkAddresses(membership.roster());
+            MemberDirectory directory =
+                    new MemberDirectory(path, membership.roster().all().size());
             directory.files().onFailure(this::fail);
-            peer = new MemberPeer(members, own, config, this::fail);
+            membership.load(directory.files());
+            peer = new MemberPeer(membership, addresses, config, this::fail);
             peer.open(directory);
             started.complete(null);
-            supervise(peer, directory);
+            supervise(peer, directory, membership);
         } catch (Throwable thrown) {
             fail(thrown);
         }
@@ -175,9 +214,9 @@ final class EmbeddedServer implements CoordinationServer {
         threads.wake();
     }
 
-    private void checkAddresses() {
+    private void checkAddresses(Roster roster) {
         addresses.requireFreePorts();
-        String conflict = addresses.conflict(members.all());
+        String conflict = addresses.conflict(roster.all());
         if (conflict == null) {
             return;
         }
@@ -228,7 +267,8 @@ final class EmbeddedServer implements CoordinationServer {
         joined.completeExceptionally(end);
     }
 
-    private void supervise(MemberPeer peer, MemberDirectory directory) throws InterruptedException {
+    private void supervise(MemberPeer peer, MemberDirectory directory, Membership membership)
+            throws InterruptedException, IOException {
         lastQuorumNs = nanoClock.getAsLong();
         nextWarningNs = lastQuorumNs + FIRST_WARNING_NS;
         long nextPurgeNs = lastQuorumNs;
@@ -237,18 +277,22 @@ final class EmbeddedServer implements CoordinationServer {
             MemberThreads.interceptExits();
             long nowNs = nanoClock.getAsLong();
             warnOfSlowFsync(directory.files().takeSlowestFsyncNs(), nowNs);
+            if (!membership.step(peer)) {
+                return;
+            }
             states = MemberStates.seenBy(peer);
             hasSessions = peer.hasQuorum()
                     && !peer.database().getSessionWithTimeOuts().isEmpty();
             stateWriter.tick(states, peer.database(), nowNs);
             if (!peer.hasQuorum()) {
-                withoutQuorum(peer, nowNs);
+                withoutQuorum(peer, membership, nowNs);
                 continue;
             }
             if (nowNs - nextPurgeNs >= 0) {
                 nextPurgeNs = nowNs + PURGE_INTERVAL_NS;
                 purge(directory);
             }
+            clusterId = membership.identity().cluster();
             withQuorum(nowNs);
         }
     }
@@ -278,21 +322,10 @@ final class EmbeddedServer implements CoordinationServer {
         joined.complete(null);
     }
 
-    private void withoutQuorum(MemberPeer peer, long nowNs) {
-        Member disagreeing = peer.withOtherList();
-        String otherList = "another host has a different member list: host=" + disagreeing + ", ownList="
-                + members.all() + "; give every host the same URI";
-        // A member with data keeps running, so that a misconfigured host cannot stop it.
-        if (disagreeing != null && peer.abstains()) {
-            throw new CoordinationException(otherList);
-        }
-        String need = peer.abstains()
-                ? "this member has no data, so it needs all members to start a new ensemble, or a majority of members"
-                        + " that have their data"
-                : "it needs a majority of members that have their data";
+    private void withoutQuorum(MemberPeer peer, Membership membership, long nowNs) {
         waitingFor = "the embedded ZooKeeper has no quorum: member=" + own + ", members="
-                + members.all().size() + ", unreachable=" + peer.unreachable() + "; "
-                + (disagreeing == null ? need : otherList);
+                + peer.members().size() + ", unreachable=" + peer.unreachable() + "; "
+                + membership.standing().need(peer.withOtherList());
         if (nowNs - lastQuorumNs >= OUTAGE_NS) {
             outage.complete(null);
         }

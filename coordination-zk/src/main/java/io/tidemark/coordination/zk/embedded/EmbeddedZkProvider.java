@@ -40,4 +40,11 @@ public final class EmbeddedZkProvider implements CoordinationProvider {
         members.checkSecurity(config.security());
         return Optional.of(EmbeddedServer.start(members, own, config));
     }
+
+    @Override
+    public void forceNewEnsemble(URI uri, CoordinationServer.Config config) {
+        MemberList members = MemberList.parse(uri);
+        members.checkSecurity(config.security());
+        ForcedEnsemble.create(members, config);
+    }
 }

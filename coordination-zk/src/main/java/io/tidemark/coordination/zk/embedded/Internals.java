@@ -1,8 +1,12 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
+import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.List;
 import org.apache.zookeeper.Version;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +25,23 @@ final class Internals {
     static void set(Class<?> type, String name, Object owner, Object value) {
         try {
             field(type, name).set(owner, value);
+        } catch (ReflectiveOperationException missing) {
+            throw unsupported(missing);
+        }
+    }
+
+    /** Calls a private method. An exception of it becomes an {@link IOException}. */
+    static void call(Class<?> type, String name, List<Class<?>> parameters, Object owner, Object... arguments)
+            throws IOException {
+        try {
+            Method method = type.getDeclaredMethod(name, parameters.toArray(Class<?>[]::new));
+            method.setAccessible(true);
+            method.invoke(owner, arguments);
+        } catch (InvocationTargetException thrown) {
+            if (thrown.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw new IOException(thrown.getCause());
         } catch (ReflectiveOperationException missing) {
             throw unsupported(missing);
         }

@@ -1,5 +1,6 @@
 package io.tidemark.coordination.zk.embedded;
 
+import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.spi.DurableFiles;
 import java.io.File;
 import java.io.IOException;
@@ -26,7 +27,10 @@ final class MemberDirectory {
 
     private final MemberFiles files;
 
-    /** Creates the directory if needed. It records the ensemble's size, because another size has other majorities. */
+    /**
+     * Creates the directory if needed.
+     * It records the ensemble's size as release 99287f3b does, which stores no list: another size has other majorities.
+     */
     MemberDirectory(Path directory, int memberCount) throws IOException {
         files = new MemberFiles(directory);
         MemberRecovery.repair(files);
@@ -37,9 +41,10 @@ final class MemberDirectory {
                 if (file.equals(size)) {
                     continue;
                 }
-                if (hasData && files.getLastLoggedZxid() > 0) {
-                    throw new IllegalArgumentException("the number of members of an embedded ZooKeeper cannot change:"
-                            + " members=" + memberCount + ", recorded=" + file + "; restore the member list");
+                if (hasData && !IdentityFile.existsIn(files) && files.getLastLoggedZxid() > 0) {
+                    throw new IllegalArgumentException("the URI has another number of members than the directory:"
+                            + " members=" + memberCount + ", recorded=" + file + "; start with the previous URI, and"
+                            + " then use tidemark coordination members");
                 }
                 Files.delete(file);
             }
@@ -50,6 +55,10 @@ final class MemberDirectory {
         for (int level = 0; level < 3 && created != null; level++, created = created.getParent()) {
             DurableFiles.forceDirectory(created);
         }
+    }
+
+    static Path of(CoordinationServer.Config config) {
+        return config.directory().resolve("zookeeper");
     }
 
     /** Returns whether a directory has held a member's transactions. */

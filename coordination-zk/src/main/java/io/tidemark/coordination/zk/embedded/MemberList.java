@@ -33,7 +33,7 @@ record MemberList(
     /**
      * One member.
      *
-     * @param serverId ZooKeeper's id: the position in the list, from 1
+     * @param serverId ZooKeeper's id: the position in the first list, from 1, or a higher one for an added member
      * @param id the id of the broker that runs it
      */
     record Member(long serverId, int id, String host, int clientPort) {
@@ -66,8 +66,8 @@ record MemberList(
             throw invalid("must not contain credentials; remove the part before the '@'");
         }
         String[] addresses = authority.toLowerCase(Locale.ROOT).split(",", -1);
-        if ((addresses.length != 3 && addresses.length != 5) || uri.getRawFragment() != null) {
-            throw invalid("must list three or five members, then a path: uri=" + uri
+        if (addresses.length % 2 == 0 || addresses.length > Roster.SIZE_MAX || uri.getRawFragment() != null) {
+            throw invalid("must list one, three or five members, then a path: uri=" + uri
                     + "; use zk+embedded://h1:2181,h2:2181,h3:2181/tidemark, or local: for a single host");
         }
         List<Integer> ids = IntStream.rangeClosed(1, addresses.length).boxed().toList();
@@ -99,7 +99,8 @@ record MemberList(
                 List.copyOf(members), allowsPlaintext, bind, URI.create("zk://" + authority + uri.getRawPath()));
     }
 
-    private static Member member(String address, int id, List<Member> earlier) {
+    /** Parses an address, and rejects one that cannot work beside the earlier members. */
+    static Member member(String address, int id, List<Member> earlier) {
         Matcher parts = ADDRESS.matcher(address);
         int port = !parts.matches() ? 0 : parts.group(2) == null ? DEFAULT_PORT : Integer.parseInt(parts.group(2));
         if (port < 1 || port > PORT_MAX || WILDCARD.matcher(parts.group(1)).matches()) {
@@ -122,6 +123,11 @@ record MemberList(
 
     private static IllegalArgumentException invalid(String problem) {
         return new IllegalArgumentException("the URI of an embedded ZooKeeper " + problem);
+    }
+
+    /** Returns the node above all keys; empty for the root. */
+    String chroot() {
+        return clientUri.getPath().equals("/") ? "" : clientUri.getPath();
     }
 
     Member withId(int id) {

@@ -5,17 +5,23 @@ import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.spi.TlsMaterial;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.StringReader;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.zookeeper.common.X509Exception;
+import org.apache.zookeeper.server.DataNode;
+import org.apache.zookeeper.server.DataTree;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZKDatabase;
+import org.apache.zookeeper.server.ZooKeeperServer;
 import org.apache.zookeeper.server.admin.DummyAdminServer;
 import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.Election;
@@ -26,6 +32,8 @@ import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig.ConfigException;
 import org.apache.zookeeper.server.quorum.Vote;
+import org.apache.zookeeper.server.quorum.auth.QuorumAuthLearner;
+import org.apache.zookeeper.server.quorum.auth.QuorumAuthServer;
 import org.apache.zookeeper.server.quorum.flexible.QuorumMaj;
 import org.apache.zookeeper.server.quorum.flexible.QuorumVerifier;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  * ZooKeeper's server, configured without JVM-wide state.
  *
  * <p>A member without data may have lost transactions that it acknowledged, so its vote could elect a leader that lacks
- * them. It abstains until it has copied the data of a leader that the others elected, or until every other member
- * reports that it is empty too. The peer's thread writes the volatile fields.
+ * them. So may one that was restored from a copy. {@link Membership} decides when a member abstains. The peer's thread
+ * writes the volatile field.
  */
 final class MemberPeer extends QuorumPeer {
     /** ZooKeeper counts neither the vote nor the epoch acknowledgement of a member that reports this zxid. */
@@ -50,21 +58,26 @@ final class MemberPeer extends QuorumPeer {
     private static final int CONNECTIONS_PER_HOST_MAX = 256;
     private static final int FAST_LEADER_ELECTION = 3;
 
-    private final MemberList members;
+    private final Membership membership;
+    private final Roster roster;
     private final Member own;
     private final MemberAddresses addresses;
     private final Consumer<Throwable> onFailure;
     private final @Nullable TlsConfig tls;
     private @Nullable TlsClientPort tlsPort;
     private @Nullable ZKDatabase database;
-    private volatile boolean isNewEnsemble;
     private volatile @Nullable Member withOtherList;
 
-    MemberPeer(MemberList members, Member own, CoordinationServer.Config config, Consumer<Throwable> onFailure)
+    MemberPeer(
+            Membership membership,
+            MemberAddresses addresses,
+            CoordinationServer.Config config,
+            Consumer<Throwable> onFailure)
             throws IOException {
-        this.members = members;
-        this.own = own;
-        addresses = new MemberAddresses(own, members.bind());
+        this.membership = membership;
+        this.addresses = addresses;
+        roster = membership.roster();
+        own = membership.identity().own();
         this.onFailure = onFailure;
         tls = config.security().tls().orElse(null);
         if (tls != null) {
@@ -73,6 +86,12 @@ final class MemberPeer extends QuorumPeer {
         // The default opens port 8080 if the host has Jetty.
         Internals.set(QuorumPeer.class, "adminServer", this, new DummyAdminServer());
         setUncaughtExceptionHandler((thread, thrown) -> onFailure.accept(thrown));
+        QuorumAuthLearner asFollower = (socket, host) -> PeerPorts.greetLeader(socket, electedId(), membership);
+        QuorumAuthServer asLeader = (socket, input) -> PeerPorts.admitFollower(socket, input, membership);
+        Internals.set(QuorumPeer.class, "authLearner", this, asFollower);
+        Internals.set(QuorumPeer.class, "authServer", this, asLeader);
+        // Selects version 1 of the election protocol.
+        setMultiAddressEnabled(false);
         setMyid(own.serverId());
         setElectionType(FAST_LEADER_ELECTION);
         setSslQuorum(tls != null);
@@ -94,21 +113,38 @@ final class MemberPeer extends QuorumPeer {
             var unused = TlsMaterial.read(tls);
         }
         Map<Long, QuorumServer> servers = new HashMap<>();
-        for (Member member : members.all()) {
+        for (Member member : roster.all()) {
             String address = member.host() + ":" + member.quorumPort() + ":" + member.electionPort();
             servers.put(member.serverId(), new QuorumServer(member.serverId(), address));
         }
-        setQuorumVerifier(new QuorumMaj(servers), false);
+        setQuorumVerifier(verifier(servers), false);
         initConfigInZKDatabase();
         tlsPort = tls == null ? null : new TlsClientPort(tls);
         ServerCnxnFactory clients = tlsPort == null ? new NIOServerCnxnFactory() : tlsPort.factory();
         clients.configure(addresses.listening(own.clientPort()), CONNECTIONS_PER_HOST_MAX, -1, false);
         setCnxnFactory(clients);
         start();
+        membership.startGreeting();
+    }
+
+    /** ZooKeeper publishes the verifier's text in a node. Clients find a changed list there, in a comment. */
+    private QuorumVerifier verifier(Map<Long, QuorumServer> servers) {
+        String published = roster.version() == 0
+                ? ""
+                : roster.all().stream()
+                        .map(Member::toString)
+                        .collect(Collectors.joining(",", "\n#tidemark.servers=", ""));
+        return new QuorumMaj(servers) {
+            @Override
+            public String toString() {
+                return super.toString() + published;
+            }
+        };
     }
 
     /** Stops the server and waits for the peer's thread. */
     void close() throws IOException, InterruptedException {
+        membership.detach();
         shutdown();
         join(TimeUnit.SECONDS.toMillis(5));
         if (tlsPort != null) {
@@ -122,10 +158,6 @@ final class MemberPeer extends QuorumPeer {
         return getZkDb();
     }
 
-    List<Member> members() {
-        return members.all();
-    }
-
     long serverId() {
         return own.serverId();
     }
@@ -134,16 +166,48 @@ final class MemberPeer extends QuorumPeer {
         return getZabState() == ZabState.BROADCAST;
     }
 
-    boolean abstains() {
-        try {
-            return !isNewEnsemble && getCurrentEpoch() == 0;
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+    List<Member> members() {
+        return roster.all();
+    }
+
+    long electedId() {
+        Vote vote = getCurrentVote();
+        return vote == null ? -1 : vote.getId();
+    }
+
+    DataTree tree() {
+        return getZkDb().getDataTree();
+    }
+
+    long lastZxid() {
+        return tree().lastProcessedZxid;
+    }
+
+    /** Returns the last zxid that is known to be committed, or 0. */
+    long committedZxid() {
+        Long zxid = whileServing(this::lastZxid);
+        return zxid == null ? 0 : zxid;
+    }
+
+    /** Returns the last committed member list in the data, or null. */
+    @Nullable
+    Roster committedChange(String chroot, Identity of) {
+        DataNode node = tree().getNode(chroot + Roster.CHANGE_KEY.path());
+        return node == null ? null : whileServing(() -> EnsembleData.decodeChange(node.getData(), of));
+    }
+
+    /** A server that stops adds the uncommitted end of its log to the data. */
+    private <T> @Nullable T whileServing(Supplier<@Nullable T> read) {
+        ZooKeeperServer server = getActiveServer();
+        if (server == null || !server.isRunning() || !hasQuorum()) {
+            return null;
         }
+        T value = read.get();
+        return server.isRunning() ? value : null;
     }
 
     void sawOtherList(long serverId) {
-        withOtherList = members.all().get((int) serverId - 1);
+        withOtherList = roster.withServerId(serverId).orElse(null);
     }
 
     /** Returns a member whose vote in the current election named other members, or null. */
@@ -155,27 +219,29 @@ final class MemberPeer extends QuorumPeer {
     /** Returns the other members to which this one has no connection. */
     List<Member> unreachable() {
         QuorumCnxManager connections = getQuorumCnxManager();
-        return members.all().stream()
+        return roster.all().stream()
                 .filter(member -> !member.equals(own) && !connections.connectedToPeer(member.serverId()))
                 .toList();
     }
 
     @Override
     public long getLastLoggedZxid() {
-        return abstains() ? ABSTAINING_ZXID : super.getLastLoggedZxid();
+        return membership.abstains() ? ABSTAINING_ZXID : super.getLastLoggedZxid();
     }
 
     @Override
     protected Election createElectionAlgorithm(int algorithm) {
         Election election = super.createElectionAlgorithm(algorithm);
-        Internals.set(FastLeaderElection.class, "recvqueue", election, new VoteFilter(this));
+        VoteFilter votes = new VoteFilter(this, membership);
+        Internals.set(FastLeaderElection.class, "recvqueue", election, votes);
         return new Election() {
             @Override
             public Vote lookForLeader() throws InterruptedException {
                 try {
+                    votes.beginRound();
                     return election.lookForLeader();
-                } catch (VoteFilter.NewEnsemble everyMemberIsEmpty) {
-                    isNewEnsemble = true;
+                } catch (VoteFilter.MayVote stoppedAbstaining) {
+                    votes.beginRound();
                     return election.lookForLeader();
                 } finally {
                     withOtherList = null;
@@ -212,15 +278,45 @@ final class MemberPeer extends QuorumPeer {
 
     @Override
     public void setAcceptedEpoch(long epoch) throws IOException {
+        membership.beforeEpoch(this);
         ((MemberFiles) getTxnFactory()).replace(() -> super.setAcceptedEpoch(epoch));
     }
 
     @Override
     public void setCurrentEpoch(long epoch) throws IOException {
+        membership.beforeEpoch(this);
         ((MemberFiles) getTxnFactory()).replace(() -> super.setCurrentEpoch(epoch));
+        membership.afterEpoch(this, epoch);
+        // A snapshot has the list of the member that wrote it.
+        getZkDb().initConfigInZKDatabase(getQuorumVerifier());
     }
 
-    /** The URI is the only member list, so there is no configuration file to write. */
+    @Override
+    public synchronized void startLeaderElection() {
+        membership.attach(this);
+        super.startLeaderElection();
+    }
+
+    @Override
+    public QuorumCnxManager createCnxnManager() {
+        return new PeerPorts(this, membership, tls);
+    }
+
+    /** The host may have enabled ZooKeeper's own reconfiguration, which is a JVM-wide setting. */
+    @Override
+    public boolean isReconfigEnabled() {
+        return false;
+    }
+
+    /** The inherited method logs an error for each vote of an ensemble with one member. */
+    @Override
+    public QuorumVerifier configFromString(String text) throws IOException, ConfigException {
+        Properties properties = new Properties();
+        properties.load(new StringReader(text));
+        return new QuorumMaj(properties);
+    }
+
+    /** There is no configuration file to write. */
     @Override
     public QuorumVerifier setQuorumVerifier(QuorumVerifier verifier, boolean writeToDisk) {
         return super.setQuorumVerifier(verifier, false);

@@ -1,6 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.zk.embedded.Greeting.Position;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Map;
@@ -26,26 +27,38 @@ final class VoteFilter extends LinkedBlockingQueue<Notification> {
     /** The election repeats its vote after each empty poll, and would back off to a minute. */
     private static final long POLL_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
+    private static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int CAPACITY = 1024;
 
     private final MemberPeer peer;
+    private final Membership membership;
     private final LongSupplier nanoClock = SystemSeam.nanoClock();
     private final Set<Long> emptyMembers = new HashSet<>();
+    private boolean abstains;
 
     /** Ends the election round of a member that may vote from here on. */
-    static final class NewEnsemble extends RuntimeException {}
+    static final class MayVote extends RuntimeException {}
 
-    VoteFilter(MemberPeer peer) {
+    VoteFilter(MemberPeer peer, Membership membership) {
         super(CAPACITY);
         this.peer = peer;
+        this.membership = membership;
+    }
+
+    void beginRound() {
+        abstains = membership.abstains();
     }
 
     @Override
     public @Nullable Notification poll(long timeout, TimeUnit unit) throws InterruptedException {
         long deadlineNs = nanoClock.getAsLong() + Math.min(unit.toNanos(timeout), POLL_NS_MAX);
         while (true) {
-            Notification vote = super.poll(deadlineNs - nanoClock.getAsLong(), TimeUnit.NANOSECONDS);
-            if (vote == null || counts(vote)) {
+            if (abstains && !membership.abstains()) {
+                throw new MayVote();
+            }
+            long leftNs = deadlineNs - nanoClock.getAsLong();
+            Notification vote = super.poll(abstains ? Math.min(leftNs, CHECK_NS) : leftNs, TimeUnit.NANOSECONDS);
+            if (vote == null ? !abstains || leftNs <= CHECK_NS : counts(vote)) {
                 return vote;
             }
         }
@@ -63,17 +76,29 @@ final class VoteFilter extends LinkedBlockingQueue<Notification> {
             emptyMembers.remove(sender);
             return true;
         }
-        if (!peer.abstains()) {
-            return zxid != MemberPeer.ABSTAINING_ZXID;
+        if (!abstains) {
+            Position floor = membership.floor();
+            Position candidate = new Position((Long) Internals.get(Notification.class, "peerEpoch", vote), zxid);
+            return zxid != MemberPeer.ABSTAINING_ZXID && (floor == null || candidate.compareTo(floor) >= 0);
         }
-        if (zxid > EMPTY_ZXID_MAX) {
+        if (membership.hasData() || zxid > EMPTY_ZXID_MAX || reportsTransactions(sender)) {
             emptyMembers.remove(sender);
         } else if (sender != peer.serverId()
                 && emptyMembers.add(sender)
                 && emptyMembers.size() == peer.getView().size() - 1) {
-            throw new NewEnsemble();
+            membership.found();
         }
         return false;
+    }
+
+    /** The vote of a copy that abstains looks like that of an empty member. */
+    private boolean reportsTransactions(long sender) {
+        return membership
+                .roster()
+                .withServerId(sender)
+                .map(membership.contacts()::latest)
+                .filter(greeting -> greeting.position().zxid() > EMPTY_ZXID_MAX)
+                .isPresent();
     }
 
     private boolean isOwnList(Map<Long, QuorumServer> theirs) {

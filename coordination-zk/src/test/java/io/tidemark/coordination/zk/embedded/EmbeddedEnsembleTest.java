@@ -27,7 +27,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -90,15 +89,6 @@ class EmbeddedEnsembleTest {
             ensemble.stop(2);
             assertEquals(List.of(), ensemble.threads(2));
             assertFalse(ensemble.failure.isDone());
-
-            List<Integer> five = Stream.concat(
-                            ensemble.ports.stream(),
-                            Stream.generate(TestEnsemble::threeFreePorts).limit(2))
-                    .toList();
-            assertContains(
-                    assertThrows(CoordinationException.class, () -> ensemble.start(2, five))
-                            .getMessage(),
-                    "the number of members of an embedded ZooKeeper cannot change");
         }
     }
 

@@ -32,7 +32,7 @@ class MemberListTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            a/t | three or five
+            a,b/t | three or five
             a,b,c,d/t | three or five
             a,b,/t | bad member
             a,b,c:0/t | bad member

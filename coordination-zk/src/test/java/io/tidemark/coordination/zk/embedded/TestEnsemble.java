@@ -1,5 +1,8 @@
 package io.tidemark.coordination.zk.embedded;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
@@ -8,11 +11,18 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.FreePorts;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.Txn;
+import io.tidemark.coordination.TxnResult;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,10 +62,59 @@ final class TestEnsemble implements AutoCloseable {
     }
 
     CoordinationServer start(int id, List<Integer> listed) {
-        var config = new CoordinationServer.Config(
-                id, directory(id), security, Duration.ofSeconds(20), name(id), failure::complete);
-        running.put(id, Coordinations.serve(uri(listed), config).orElseThrow());
+        return start(uri(listed), config(id, directory(id), Optional.empty()));
+    }
+
+    CoordinationServer start(String uri, CoordinationServer.Config config) {
+        running.put(config.id(), Coordinations.serve(uri, config).orElseThrow());
+        return member(config.id());
+    }
+
+    CoordinationServer.Config config(int id, Path directory, Optional<String> clusterId) {
+        return new CoordinationServer.Config(
+                id, directory, security, Duration.ofSeconds(20), name(id), failure::complete, () -> clusterId);
+    }
+
+    CoordinationServer member(int id) {
         return running.get(id);
+    }
+
+    void up(Integer... ids) {
+        List.of(ids).forEach(this::start);
+        awaitJoined();
+    }
+
+    void stopAll() {
+        List.copyOf(running.keySet()).forEach(this::stop);
+    }
+
+    /** Returns what a running member tells the others. */
+    Greeting greeting(int id) {
+        try {
+            var member = new MemberList.Member(id, id, "127.0.0.1", ports.get(id - 1));
+            return GreetingWire.ask(member, security.tls().orElse(null));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    void write(String key) {
+        try (Coordination client = connect(security)) {
+            Txn create = Txn.builder().create(Key.of(key), new byte[1]).build();
+            assertInstanceOf(TxnResult.Committed.class, Await.value(client.commit(create)));
+        }
+    }
+
+    boolean holds(String key) {
+        try (Coordination client = connect(security)) {
+            return Await.value(client.get(Key.of(key), ReadMode.LINEARIZABLE)).isPresent();
+        }
+    }
+
+    void assertWaits(int id, String reason) {
+        CoordinationServer member = member(id);
+        Await.until(member::waitingFor, () -> member.waitingFor().contains(reason));
+        assertFalse(member.joined().toCompletableFuture().isDone());
     }
 
     void awaitJoined() {

@@ -6,8 +6,14 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.Shutdown;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
@@ -34,11 +40,18 @@ final class CoordinationServeCommand extends Subcommand implements Callable<Inte
     @Option(names = "--data", paramLabel = "DIR", required = true, description = "That broker's data directory.")
     private Path data = Path.of("");
 
+    @Option(
+            names = "--force-new-ensemble",
+            description =
+                    "After the loss of a majority: makes this member the only one. Writes that it lacks are lost.")
+    private boolean forceNewEnsemble;
+
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() throws InterruptedException, IOException {
+        Optional<String> clusterId = clusterOfBroker();
         CompletableFuture<CoordinationException> failure = new CompletableFuture<>();
         CoordinationServer.Config config = new CoordinationServer.Config(
                 id,
@@ -46,7 +59,14 @@ final class CoordinationServeCommand extends Subcommand implements Callable<Inte
                 security.security(),
                 SESSION_TTL,
                 "tidemark-member",
-                failure::complete);
+                failure::complete,
+                () -> clusterId);
+        if (forceNewEnsemble) {
+            Coordinations.forceNewEnsemble(uri, config);
+            err().println("member " + id + " is now the only one. Run tidemark metadata rebuild before you start a"
+                    + " broker, and add the others with tidemark coordination members add");
+            err().flush();
+        }
         try (Shutdown shutdown = Shutdown.graceful(GRACE);
                 CoordinationServer member = Coordinations.serve(uri, config)
                         .orElseThrow(() -> usageError("only a zk+embedded:// URI has members to run"))) {
@@ -62,5 +82,22 @@ final class CoordinationServeCommand extends Subcommand implements Callable<Inte
             }
         }
         return 0;
+    }
+
+    /** Returns the cluster that the data directory is bound to, and rejects the directory of another broker. */
+    private Optional<String> clusterOfBroker() throws IOException {
+        Properties meta = new Properties();
+        File file = data.resolve("meta.properties").toFile();
+        if (file.exists()) {
+            try (InputStream input = new FileInputStream(file)) {
+                meta.load(input);
+            }
+        }
+        String owner = meta.getProperty("node.id", Integer.toString(id));
+        if (!owner.equals(Integer.toString(id))) {
+            throw new CoordinationException("the data directory belongs to another broker: data=" + data
+                    + ", directoryBrokerId=" + owner + ", id=" + id + "; correct --id or --data");
+        }
+        return Optional.ofNullable(meta.getProperty("cluster.id"));
     }
 }

@@ -1,6 +1,5 @@
-package io.tidemark.coordination.local;
+package io.tidemark.coordination.spi;
 
-import io.tidemark.coordination.spi.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
@@ -18,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * whatever the path or class loader. log-storage, which does not depend on this module, has a copy that must choose the
  * same byte.
  */
-final class LockFile implements Closeable {
+public final class LockFile implements Closeable {
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;
 
     private LockFile() {}
 
     /** Returns the lock, or null if this or another process holds it. */
-    static @Nullable LockFile tryLock(Path file) throws IOException {
+    public static @Nullable LockFile tryLock(Path file) throws IOException {
         LockFile lock = new LockFile();
         boolean isLocked = false;
         try {

@@ -1,0 +1,328 @@
+package io.tidemark.coordination.zk.embedded;
+
+import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.CoordinationServer;
+import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.zk.embedded.Greeting.Position;
+import io.tidemark.coordination.zk.embedded.Identity.Copy;
+import io.tidemark.coordination.zk.embedded.MemberList.Member;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.apache.zookeeper.server.DataTree;
+import org.apache.zookeeper.server.util.ZxidUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a member's identity current, and decides whether it may vote. It outlives the peers: each runs with one member
+ * list, and is replaced when that changes.
+ *
+ * <p>The member's own thread calls {@link #load} and {@link #step}, and the peer's thread the methods for epochs. They
+ * write under this object's lock. Connection threads only read, and never wait for a disk.
+ */
+final class Membership {
+    private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+    private static final long MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Lets an ensemble that has grown from this one member greet it before it starts a new one. */
+    private static final long ALONE_NS = TimeUnit.MILLISECONDS.toNanos(3 * Greeter.SHORT_PAUSE_MS);
+
+    private final MemberList uri;
+    private final CoordinationServer.Config config;
+    private final IdentityFile file;
+    private final Contacts contacts = new Contacts();
+    private final LongSupplier nanoClock = SystemSeam.nanoClock();
+    private volatile Identity identity;
+    private volatile long epoch;
+    private volatile String derivedId = "";
+    private volatile @Nullable MemberPeer peer;
+    private volatile @Nullable Long servingSinceNs;
+    private volatile @Nullable String awaited;
+    private volatile @Nullable Position floor;
+    private volatile boolean isFounding;
+    private volatile List<Greeter> greeters = List.of();
+    private boolean hasAdopted;
+    private long startNs;
+    private long nextMarkNs;
+
+    /** Reads the identity, and rejects a directory of another member. */
+    Membership(MemberList uri, CoordinationServer.Config config, IdentityFile file) throws IOException {
+        this.uri = uri;
+        this.config = config;
+        this.file = file;
+        identity = file.resolve(uri, config.id());
+    }
+
+    /** Prepares a run of a peer, after the directory was repaired. */
+    synchronized void load(MemberFiles files) throws IOException {
+        epoch = file.epoch();
+        if (epoch == 0 && identity.mark() > 0) {
+            identity = file.resolve(uri, config.id());
+        }
+        if (epoch == 0) {
+            files.replace(() -> file.replace(identity));
+        }
+        floor = null;
+        isFounding = false;
+        startNs = nanoClock.getAsLong();
+    }
+
+    /** Runs when the peer has loaded its data, and before it listens. */
+    void attach(MemberPeer started) {
+        peer = started;
+        deriveId(started.tree());
+    }
+
+    void startGreeting() {
+        greeters = others().map(member ->
+                        Greeter.start(member, this, config.security().tls().orElse(null)))
+                .toList();
+    }
+
+    void detach() {
+        greeters.forEach(Greeter::close);
+        servingSinceNs = null;
+        peer = null;
+    }
+
+    Identity identity() {
+        return identity;
+    }
+
+    Roster roster() {
+        return identity.roster();
+    }
+
+    Contacts contacts() {
+        return contacts;
+    }
+
+    Greeting greeting() {
+        // The epoch is written last, so a member never reports data with the mark of an empty one.
+        long current = epoch;
+        Identity own = identity;
+        MemberPeer running = peer;
+        Long sinceNs = servingSinceNs;
+        boolean isServing = sinceNs != null
+                && running != null
+                && running.members().equals(own.roster().all());
+        return new Greeting(
+                own.ensemble().isEmpty() ? own.withIds(derivedId, own.cluster()) : own,
+                config.clusterId().get().orElse(""),
+                uri.chroot(),
+                current == 0 ? Position.EMPTY : new Position(current, running == null ? 0 : running.lastZxid()),
+                isServing ? TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - Objects.requireNonNull(sinceNs)) : -1,
+                awaited);
+    }
+
+    void heard(Member sender, Greeting theirs) {
+        Greeting own = greeting();
+        Greeting earlier = contacts.record(sender, theirs);
+        if (own.hasQuorum() && own.isForeignTo(theirs) && (earlier == null || !own.isForeignTo(earlier))) {
+            LOG.warn("a member of another cluster is rejected: member={}, {}", sender, own.idsBeside(theirs));
+        }
+    }
+
+    /** Release 99287f3b knows only the first list. */
+    boolean admitsWithoutGreeting(long serverId) {
+        Optional<Member> member = roster().withServerId(serverId).filter(listed -> roster().version() == 0);
+        member.ifPresent(contacts::recordNoGreeting);
+        return member.isPresent();
+    }
+
+    boolean lacksGreetings(long serverId) {
+        return roster().version() == 0
+                && roster().withServerId(serverId)
+                        .filter(contacts::lacksGreetings)
+                        .isPresent();
+    }
+
+    boolean hasData() {
+        return epoch > 0;
+    }
+
+    boolean abstains() {
+        Identity own = identity;
+        return switch (own.copy()) {
+            case OUTDATED -> true;
+            case SUSPECTED -> floor == null;
+            case NO -> !hasData() && !isFounding && !own.isNewcomer();
+        };
+    }
+
+    /** Returns the least position that this member may vote for, or null for any. */
+    @Nullable
+    Position floor() {
+        return identity.copy() == Copy.SUSPECTED ? floor : null;
+    }
+
+    /** Lets an empty member vote, because all are empty. */
+    void found() {
+        isFounding = true;
+    }
+
+    /** Stores the ids and the list before the member takes a leader's data. */
+    synchronized void beforeEpoch(MemberPeer running) throws IOException {
+        Greeting own = greeting();
+        Greeting leader = leaderOf(running);
+        String ensemble = identity.ensemble().isEmpty() && leader != null ? leader.ensemble() : own.ensemble();
+        String cluster = Stream.concat(
+                        Stream.of(identity.cluster(), own.hostCluster()),
+                        contacts.recent().values().stream().filter(own::admits).map(Greeting::cluster))
+                .filter(id -> !id.isEmpty())
+                .findFirst()
+                .orElse("");
+        store(running, identity.withIds(ensemble.isEmpty() ? own.ensemble() : ensemble, cluster));
+    }
+
+    /** Runs when the member has stored all that the leader of this epoch started with. */
+    synchronized void afterEpoch(MemberPeer running, long newEpoch) throws IOException {
+        store(running, identity.reaching(Math.max(running.lastZxid(), ZxidUtils.makeZxid(newEpoch, 0))));
+        epoch = newEpoch;
+    }
+
+    /** Acts on the data and the greetings. Returns false if the peer must be replaced. */
+    synchronized boolean step(MemberPeer running) throws IOException {
+        long nowNs = nanoClock.getAsLong();
+        boolean hasQuorum = running.hasQuorum();
+        if (hasQuorum != (servingSinceNs != null)) {
+            servingSinceNs = hasQuorum ? nowNs : null;
+            nextMarkNs = nowNs;
+            greeters.forEach(Greeter::greetNow);
+        }
+        if (hasData() && (hasQuorum || running.getZabState() == MemberPeer.ZabState.ELECTION)) {
+            deriveId(running.tree());
+        }
+        Standing standing = standing();
+        Roster committed = running.committedChange(uri.chroot(), standing.own().identity());
+        if (committed != null && adopt(running, committed)) {
+            return false;
+        }
+        Greeting informed = standing.bestInformed().orElse(null);
+        if (informed != null && (hasData() ? adopt(running, informed.roster()) : adoptWhileEmpty(informed))) {
+            return false;
+        }
+        if (standing.isRefuted()) {
+            LOG.warn(
+                    "the directory of the embedded ZooKeeper is an older copy, so its member does not vote until it has"
+                            + " caught up: member={}",
+                    identity.own());
+            store(running, identity.with(Copy.OUTDATED));
+            return false;
+        }
+        if (hasQuorum) {
+            withQuorum(running, standing, nowNs);
+        } else {
+            withoutQuorum(standing, nowNs);
+        }
+        return true;
+    }
+
+    Standing standing() {
+        return new Standing(greeting(), contacts.recent());
+    }
+
+    private void withQuorum(MemberPeer running, Standing standing, long nowNs) throws IOException {
+        awaited = null;
+        if (identity.ensemble().isEmpty()) {
+            // The leader chooses, because the oldest node may be deleted before every member has seen it.
+            Greeting leader = leaderOf(running);
+            update(running, own -> own.withIds(leader == null ? derivedId : leader.ensemble(), own.cluster()));
+        }
+        if (nowNs - nextMarkNs >= 0) {
+            nextMarkNs = nowNs + MARK_INTERVAL_NS;
+            long zxid = running.committedZxid();
+            update(running, own -> own.reaching(zxid));
+        }
+        Identity learnt = identity;
+        for (Greeting other : standing.fellows()) {
+            learnt = standing.own().admits(other) ? learnt.learning(other.identity()) : learnt;
+        }
+        if (!learnt.equals(identity)) {
+            write(running, learnt);
+        }
+    }
+
+    private void withoutQuorum(Standing standing, long nowNs) {
+        String conflict = standing.fatalConflict();
+        if (conflict != null) {
+            throw new CoordinationException(conflict);
+        }
+        Position best = identity.copy() == Copy.SUSPECTED ? standing.mostRecentOfAll() : null;
+        if (best != null) {
+            floor = best;
+        }
+        if (!hasData() && roster().all().size() == 1 && awaited == null && nowNs - startNs >= ALONE_NS) {
+            found();
+        }
+    }
+
+    private boolean adopt(MemberPeer running, Roster next) throws IOException {
+        if (next.version() <= roster().version()) {
+            return false;
+        }
+        store(running, identity.with(identity.own(), next));
+        LOG.info("the embedded ZooKeeper has a new member list: members={}, version={}", next, next.version());
+        return true;
+    }
+
+    /** For an empty member, the URI only says whom to ask. */
+    private boolean adoptWhileEmpty(Greeting informed) {
+        Roster next = informed.roster();
+        Member listed = next.find(identity.own()).orElse(null);
+        awaited = listed == null ? informed.ensemble() : null;
+        boolean isLater = next.version() > roster().version() || (!hasAdopted && !next.isSameAs(roster()));
+        if (listed == null || !isLater) {
+            return false;
+        }
+        hasAdopted = true;
+        identity = identity.with(listed, next);
+        return true;
+    }
+
+    /** Returns null if this member leads, or its leader has no greetings. */
+    private @Nullable Greeting leaderOf(MemberPeer running) {
+        return roster().withServerId(running.electedId())
+                .filter(leader -> leader.serverId() != running.serverId())
+                .map(contacts::latest)
+                .orElse(null);
+    }
+
+    private void deriveId(DataTree tree) {
+        if (hasData() && identity.ensemble().isEmpty() && derivedId.isEmpty()) {
+            derivedId = EnsembleData.ensembleId(tree);
+        }
+    }
+
+    private void update(MemberPeer running, UnaryOperator<Identity> change) throws IOException {
+        Identity next = change.apply(identity);
+        if (!next.equals(identity)) {
+            store(running, next);
+        }
+    }
+
+    private void store(MemberPeer running, Identity next) throws IOException {
+        write(running, next);
+        greeters.forEach(Greeter::greetNow);
+    }
+
+    private void write(MemberPeer running, Identity next) throws IOException {
+        if (!file.holds(next)) {
+            ((MemberFiles) running.getTxnFactory()).replace(() -> file.replace(next));
+        }
+        identity = next;
+    }
+
+    Stream<Member> others() {
+        Identity own = identity;
+        return own.roster().all().stream()
+                .filter(member -> member.serverId() != own.own().serverId());
+    }
+}

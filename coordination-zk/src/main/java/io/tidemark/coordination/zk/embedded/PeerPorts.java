@@ -1,0 +1,168 @@
+package io.tidemark.coordination.zk.embedded;
+
+import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.zk.embedded.MemberList.Member;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.util.List;
+import org.apache.zookeeper.server.quorum.MultipleAddresses;
+import org.apache.zookeeper.server.quorum.QuorumCnxManager;
+import org.apache.zookeeper.server.quorum.auth.NullQuorumAuthLearner;
+import org.apache.zookeeper.server.quorum.auth.NullQuorumAuthServer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hands a connection on the election or the quorum port to ZooKeeper only after an exchange of greetings that admits
+ * it. Runs on ZooKeeper's connection threads.
+ *
+ * <p>A member of release 99287f3b gets a second connection without a greeting. That one uses version 1 of ZooKeeper's
+ * election protocol, which the release accepts and never sends. A member with greetings rejects it, so a connection
+ * that was merely lost cannot bypass the check.
+ */
+final class PeerPorts extends QuorumCnxManager {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerPorts.class);
+    private static final int THREADS_MAX = 20;
+    private static final int PEEK_BYTES = 24;
+
+    private final Membership membership;
+    private final @Nullable TlsConfig tls;
+
+    PeerPorts(MemberPeer peer, Membership membership, @Nullable TlsConfig tls) {
+        // The last argument moves accepted connections off the listener's thread.
+        super(
+                peer,
+                peer.serverId(),
+                peer.getView(),
+                new NullQuorumAuthServer(),
+                new NullQuorumAuthLearner(),
+                GreetingWire.TIMEOUT_MS,
+                false,
+                THREADS_MAX,
+                true);
+        this.membership = membership;
+        this.tls = tls;
+    }
+
+    @Override
+    public void initiateConnection(MultipleAddresses address, Long serverId) {
+        Member to = membership.roster().withServerId(serverId).orElse(null);
+        if (to == null) {
+            return;
+        }
+        Socket socket = null;
+        try {
+            socket = GreetingWire.newSocket(tls);
+            GreetingWire.connect(socket, to);
+            if (greet(socket, to, membership)) {
+                Internals.call(
+                        QuorumCnxManager.class,
+                        "startConnection",
+                        List.of(Socket.class, Long.class),
+                        this,
+                        socket,
+                        serverId);
+                socket = null;
+            }
+        } catch (GreetingWire.Unanswered earlierRelease) {
+            if (membership.admitsWithoutGreeting(serverId)) {
+                super.initiateConnection(address, serverId);
+            }
+        } catch (IOException failed) {
+            LOG.debug("cannot connect to a member: member={}", to, failed);
+        } finally {
+            closeQuietly(socket);
+        }
+    }
+
+    @Override
+    public void receiveConnection(Socket socket) {
+        try {
+            DataInputStream input = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+            input.mark(PEEK_BYTES);
+            long first = input.readLong();
+            boolean isAdmitted;
+            if (first == GreetingWire.MAGIC) {
+                isAdmitted = answer(socket, input, membership);
+                input.mark(PEEK_BYTES);
+                // A member that only wanted to greet closes the connection.
+                isAdmitted = isAdmitted && input.read() >= 0;
+            } else {
+                isAdmitted = first == PROTOCOL_VERSION_V2 && membership.admitsWithoutGreeting(input.readLong());
+            }
+            if (isAdmitted) {
+                input.reset();
+                Internals.call(
+                        QuorumCnxManager.class,
+                        "handleConnection",
+                        List.of(Socket.class, DataInputStream.class),
+                        this,
+                        socket,
+                        input);
+                return;
+            }
+        } catch (IOException failed) {
+            LOG.debug("a connection to the election port failed: from={}", socket.getRemoteSocketAddress(), failed);
+        }
+        closeQuietly(socket);
+    }
+
+    /** Runs before a follower registers with its leader. */
+    static void greetLeader(Socket socket, long serverId, Membership membership) throws IOException {
+        Member leader = membership.roster().withServerId(serverId).orElse(null);
+        if (leader == null || (!membership.lacksGreetings(serverId) && !greet(socket, leader, membership))) {
+            throw new IOException("this member may not follow the leader: serverId=" + serverId);
+        }
+    }
+
+    /** Runs before a leader reads a follower's first packet. */
+    static void admitFollower(Socket socket, DataInputStream input, Membership membership) throws IOException {
+        int timeoutMs = socket.getSoTimeout();
+        socket.setSoTimeout(GreetingWire.TIMEOUT_MS);
+        input.mark(PEEK_BYTES);
+        boolean isAdmitted;
+        if (input.readLong() == GreetingWire.MAGIC) {
+            isAdmitted = answer(socket, input, membership);
+        } else {
+            // The packet has a type, a zxid and a length before the server id.
+            input.skipNBytes(Long.BYTES);
+            isAdmitted = membership.lacksGreetings(input.readLong());
+            input.reset();
+        }
+        if (!isAdmitted) {
+            throw new IOException("the follower is not admitted");
+        }
+        socket.setSoTimeout(timeoutMs);
+    }
+
+    /** Returns whether the connection is admitted. */
+    static boolean greet(Socket socket, Member to, Membership membership) throws IOException {
+        Greeting own = membership.greeting();
+        Greeting theirs = GreetingWire.exchange(socket, own);
+        membership.heard(to, theirs);
+        return own.admits(theirs) && theirs.member().serverId() == to.serverId();
+    }
+
+    private static boolean answer(Socket socket, DataInputStream input, Membership membership) throws IOException {
+        Greeting theirs = GreetingWire.readAfterMagic(input);
+        Greeting own = membership.greeting();
+        if (theirs != null) {
+            membership.heard(theirs.member(), theirs);
+        }
+        GreetingWire.write(socket, own);
+        return theirs != null && own.admits(theirs);
+    }
+
+    static void closeQuietly(@Nullable Socket socket) {
+        try {
+            if (socket != null) {
+                socket.close();
+            }
+        } catch (IOException failed) {
+            LOG.debug("a connection to a member cannot be closed", failed);
+        }
+    }
+}
