@@ -45,9 +45,18 @@ public interface CoordinationProvider {
         return Optional.empty();
     }
 
+    /** Implements {@link Coordinations#members}. By default rejects the URI. */
+    default CoordinationMembers members(URI uri, CoordinationConfig config) {
+        throw notEmbedded();
+    }
+
     /** Implements {@link Coordinations#forceNewEnsemble}. By default rejects the URI. */
     default void forceNewEnsemble(URI uri, CoordinationServer.Config config) {
-        throw new IllegalArgumentException(
+        throw notEmbedded();
+    }
+
+    private IllegalArgumentException notEmbedded() {
+        return new IllegalArgumentException(
                 "this back end has no embedded members: scheme=" + scheme() + "; use a zk+embedded:// URI");
     }
 }

@@ -79,6 +79,18 @@ public final class Coordinations {
     }
 
     /**
+     * Returns the means to list and change the members of an embedded ensemble. Does not connect yet.
+     *
+     * @param uri lists at least one current member, and has the members' path
+     * @param config the brokers' credentials and TLS files; its operation timeout limits each step of a change
+     * @throws IllegalArgumentException if the URI is invalid or its back end has no embedded members
+     */
+    public static CoordinationMembers members(String uri, CoordinationConfig config) {
+        URI parsed = parse(uri);
+        return provider(parsed).members(parsed, config);
+    }
+
+    /**
      * Makes this host's stopped member the only one of a new ensemble that has its data, after a majority was lost.
      * Writes that the member lacks are lost, and the former members are rejected from then on.
      *

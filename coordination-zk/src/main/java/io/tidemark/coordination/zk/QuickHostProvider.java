@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk;
 
 import java.net.InetSocketAddress;
 import java.util.Collection;
+import java.util.function.Supplier;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.StaticHostProvider;
@@ -14,10 +15,20 @@ import org.apache.zookeeper.client.StaticHostProvider;
 final class QuickHostProvider implements HostProvider {
     private static final long PAUSE_MS_MAX = 100;
 
-    private final HostProvider servers;
+    private final Supplier<ZkAddress> address;
+    private final StaticHostProvider.Resolver resolver;
+    private ZkAddress used;
+    private volatile HostProvider servers;
 
-    QuickHostProvider(ZkAddress address, StaticHostProvider.Resolver resolver) {
-        servers = new StaticHostProvider(
+    QuickHostProvider(Supplier<ZkAddress> address, StaticHostProvider.Resolver resolver) {
+        this.address = address;
+        this.resolver = resolver;
+        used = address.get();
+        servers = provider(used, resolver);
+    }
+
+    private static HostProvider provider(ZkAddress address, StaticHostProvider.Resolver resolver) {
+        return new StaticHostProvider(
                 new ConnectStringParser(address.servers()).getServerAddresses(),
                 address.serverCount() > 1 ? new BoundedResolver(resolver) : resolver);
     }
@@ -29,6 +40,11 @@ final class QuickHostProvider implements HostProvider {
 
     @Override
     public InetSocketAddress next(long spinDelay) {
+        ZkAddress current = address.get();
+        if (!current.equals(used)) {
+            used = current;
+            servers = provider(current, resolver);
+        }
         long pauseMs = Math.min(spinDelay, PAUSE_MS_MAX);
         InetSocketAddress next = servers.next(pauseMs);
         for (int skipped = 1; skipped < size() && next.isUnresolved(); skipped++) {
@@ -44,7 +60,7 @@ final class QuickHostProvider implements HostProvider {
 
     @Override
     public boolean updateServerList(Collection<InetSocketAddress> serverAddresses, InetSocketAddress currentHost) {
-        // The list never changes. True makes the client disconnect: see RevisionClient.moveToNextServer.
+        // The list comes from the supplier. True makes the client disconnect: see RevisionClient.moveToNextServer.
         return true;
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.jute.Record;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.AsyncCallback;
@@ -43,10 +44,10 @@ final class RevisionClient extends ZooKeeper {
     private final AtomicLong replyCount = new AtomicLong();
 
     /** Starts connecting. The watcher runs on the client's threads, which are named after the calling thread. */
-    RevisionClient(ZkAddress address, int timeoutMs, Watcher watcher, ZKClientConfig config, Executor loop)
+    RevisionClient(Supplier<ZkAddress> address, int timeoutMs, Watcher watcher, ZKClientConfig config, Executor loop)
             throws IOException {
         super(
-                address.servers(),
+                address.get().servers(),
                 timeoutMs,
                 watcher,
                 false,

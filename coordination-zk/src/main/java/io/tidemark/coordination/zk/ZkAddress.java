@@ -2,8 +2,12 @@ package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.Key;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A parsed {@code zk://} URI.
@@ -16,6 +20,7 @@ record ZkAddress(String servers, int serverCount, String chroot) {
     private static final int PORT_MAX = 65_535;
     private static final int CHROOT_LENGTH_MAX = 256;
     private static final int SERVERS_MAX = 64;
+    private static final Pattern PUBLISHED = Pattern.compile("(?m)^#tidemark\\.servers=([\\w.:,\\[\\]-]+)$");
 
     /** Parses {@code zk://h1:2181,h2:2181/chroot}; ports are optional. User info is rejected and never echoed. */
     static ZkAddress parse(URI uri) {
@@ -41,6 +46,14 @@ record ZkAddress(String servers, int serverCount, String chroot) {
                     "ZooKeeper address names too many servers: count=" + servers.size() + ", max=" + SERVERS_MAX);
         }
         return new ZkAddress(String.join(",", servers), servers.size(), chroot(uri));
+    }
+
+    /** Returns the servers that an embedded ensemble has published after a change of its members, if any. */
+    Optional<ZkAddress> publishedIn(byte[] configNode) {
+        Matcher list = PUBLISHED.matcher(new String(configNode, StandardCharsets.UTF_8));
+        return list.find()
+                ? Optional.of(new ZkAddress(list.group(1), list.group(1).split(",", -1).length, chroot))
+                : Optional.empty();
     }
 
     private static String withPort(String server, URI uri) {

@@ -17,7 +17,7 @@ final class ZkContext {
     /** Large because all child names of a directory arrive in one reply. */
     static final int REPLY_BYTES_MAX = 16 * 1024 * 1024;
 
-    private final ZkAddress address;
+    private volatile ZkAddress address;
     private final ZkPaths paths;
     private final ZkSecurity security;
     private final CoordinationConfig config;
@@ -39,6 +39,11 @@ final class ZkContext {
 
     ZkAddress address() {
         return address;
+    }
+
+    /** Makes every connection use these servers from its next attempt. Called on the loop. */
+    void follow(ZkAddress changed) {
+        address = changed;
     }
 
     ZkPaths paths() {

@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher.Event.EventType;
+import org.apache.zookeeper.ZooDefs;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,7 +105,7 @@ final class ZkHandle {
             material = security.material().orElse(null);
             byte[] digest = security.digest();
             RevisionClient made = new RevisionClient(
-                    context.address(),
+                    context::address,
                     timeoutMs,
                     event -> context.loop().execute(() -> onEvent(event)),
                     security.settings(),
@@ -249,6 +250,7 @@ final class ZkHandle {
         link = Link.UP;
         silence.start(connected);
         endProbe();
+        followServers(connected);
         listener.onUp(connected);
         for (int i = waiting.size(); i > 0 && link == Link.UP; i--) {
             Waiter next = waiting.remove();
@@ -256,6 +258,20 @@ final class ZkHandle {
                 next.run(connected);
             }
         }
+    }
+
+    /** An embedded ensemble closes every connection when its members change, so no watch is needed. */
+    private void followServers(RevisionClient connected) {
+        connected.read(ZooDefs.CONFIG_NODE, reply -> {
+            ZkNode node = reply.value();
+            if (node == null || node.data() == null) {
+                return;
+            }
+            context.address().publishedIn(node.data()).ifPresent(changed -> {
+                context.follow(changed);
+                ifUp(silence::start);
+            });
+        });
     }
 
     private void down() {

@@ -18,7 +18,7 @@ class QuickHostProviderTest {
         CompletableFuture<Boolean> released = new CompletableFuture<>();
         AtomicInteger slowLookups = new AtomicInteger();
         QuickHostProvider provider =
-                new QuickHostProvider(ZkAddress.parse(URI.create("zk://slow:1,app_zk_2:2")), host -> {
+                new QuickHostProvider(() -> ZkAddress.parse(URI.create("zk://slow:1,app_zk_2:2")), host -> {
                     if (host.equals("slow")) {
                         slowLookups.incrementAndGet();
                         released.join();

@@ -196,6 +196,8 @@ final class EmbeddedServer implements CoordinationServer {
             peer.open(directory);
             started.complete(null);
             supervise(peer, directory, membership);
+            // The stop may interrupt a write, which says nothing about the disk.
+            directory.files().onFailure(interrupted -> {});
         } catch (Throwable thrown) {
             fail(thrown);
         }

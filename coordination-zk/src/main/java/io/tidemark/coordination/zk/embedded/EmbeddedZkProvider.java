@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.CoordinationMembers;
 import io.tidemark.coordination.CoordinationProvider;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.MemberHosts;
@@ -46,5 +47,10 @@ public final class EmbeddedZkProvider implements CoordinationProvider {
         MemberList members = MemberList.parse(uri);
         members.checkSecurity(config.security());
         ForcedEnsemble.create(members, config);
+    }
+
+    @Override
+    public CoordinationMembers members(URI uri, CoordinationConfig config) {
+        return new MemberChanges(MemberList.parse(uri), config);
     }
 }

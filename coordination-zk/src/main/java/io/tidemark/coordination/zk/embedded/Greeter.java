@@ -20,7 +20,7 @@ final class Greeter {
     static final long SHORT_PAUSE_MS = 400;
 
     private static final Logger LOG = LoggerFactory.getLogger(Greeter.class);
-    private static final long LONG_PAUSE_MS = 30_000;
+    private static final long LONG_PAUSE_MS = 5_000;
     private static final int ANNOUNCEMENTS_MAX = 10;
 
     private final Member to;

@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ record Greeting(
         String chroot,
         Position position,
         long servingMs,
+        boolean leads,
         @Nullable String awaited) {
     /** The order in which an election prefers members. */
     record Position(long epoch, long zxid) implements Comparable<Position> {
@@ -39,6 +41,7 @@ record Greeting(
                 fields.text("chroot"),
                 new Position(fields.number("epoch"), fields.number("zxid")),
                 fields.number("servingMs"),
+                fields.optional("leads").equals(Optional.of("true")),
                 fields.optional("awaited").orElse(null));
     }
 
@@ -48,7 +51,8 @@ record Greeting(
                 .put("chroot", chroot)
                 .put("epoch", position.epoch())
                 .put("zxid", position.zxid())
-                .put("servingMs", servingMs);
+                .put("servingMs", servingMs)
+                .put("leads", leads);
         return (awaited == null ? fields : fields.put("awaited", awaited)).toBytes();
     }
 

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 record MemberList(
         List<Member> all, boolean allowsPlaintext, @Nullable String bind, URI clientUri) {
+    static final int ID_MAX = 999_999_999;
+
     private static final String HOST = "([\\w.-]+|\\[[\\p{XDigit}:.]+])";
     private static final Pattern ADDRESS = Pattern.compile(HOST + "(?::(\\d{1,5}))?");
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[[0:]*:0*1]");

@@ -48,6 +48,7 @@ final class Membership {
     private volatile @Nullable Position floor;
     private volatile boolean isFounding;
     private volatile List<Greeter> greeters = List.of();
+    private List<Member> unreachable = List.of();
     private boolean hasAdopted;
     private long startNs;
     private long nextMarkNs;
@@ -119,6 +120,7 @@ final class Membership {
                 uri.chroot(),
                 current == 0 ? Position.EMPTY : new Position(current, running == null ? 0 : running.lastZxid()),
                 isServing ? TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - Objects.requireNonNull(sinceNs)) : -1,
+                running != null && running.leader != null,
                 awaited);
     }
 
@@ -197,6 +199,11 @@ final class Membership {
             nextMarkNs = nowNs;
             greeters.forEach(Greeter::greetNow);
         }
+        List<Member> missing = running.unreachable();
+        if (!missing.equals(unreachable)) {
+            unreachable = missing;
+            greeters.forEach(Greeter::greetNow);
+        }
         if (hasData() && (hasQuorum || running.getZabState() == MemberPeer.ZabState.ELECTION)) {
             deriveId(running.tree());
         }
@@ -216,6 +223,10 @@ final class Membership {
                     identity.own());
             store(running, identity.with(Copy.OUTDATED));
             return false;
+        }
+        String conflict = hasQuorum ? standing.displacement() : standing.fatalConflict();
+        if (conflict != null) {
+            throw new CoordinationException(conflict);
         }
         if (hasQuorum) {
             withQuorum(running, standing, nowNs);
@@ -251,10 +262,6 @@ final class Membership {
     }
 
     private void withoutQuorum(Standing standing, long nowNs) {
-        String conflict = standing.fatalConflict();
-        if (conflict != null) {
-            throw new CoordinationException(conflict);
-        }
         Position best = identity.copy() == Copy.SUSPECTED ? standing.mostRecentOfAll() : null;
         if (best != null) {
             floor = best;

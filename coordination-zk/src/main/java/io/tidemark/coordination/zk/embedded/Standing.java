@@ -93,6 +93,26 @@ record Standing(Greeting own, Map<String, Greeting> heard) {
         return null;
     }
 
+    /**
+     * Returns why a member with a quorum must stop, or null. One that lost its disk and still has the URI from before
+     * its ensemble grew may have started an ensemble of its own.
+     */
+    @Nullable
+    String displacement() {
+        if (own.roster().version() > 0 || own.roster().all().size() > 1) {
+            return null;
+        }
+        return heard.values().stream()
+                .filter(other -> other.hasQuorum()
+                        && own.isForeignTo(other)
+                        && other.roster().find(own.member()).isPresent())
+                .findAny()
+                .map(other -> "this member runs alone at the address of a member of another ensemble: "
+                        + own.idsBeside(other) + ", otherList=" + other.roster() + "; if it belongs there, move the"
+                        + " data directory away and start it with a URI that lists those members")
+                .orElse(null);
+    }
+
     private boolean isStranger(Greeting other) {
         return own.isForeignTo(other) && !other.wouldErase(own);
     }
