@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.GuardedWrites;
 import io.tidemark.log.core.LogAppender;
 import io.tidemark.log.core.LogFlusher;
 import io.tidemark.log.core.LogMaintenance;
@@ -9,15 +10,17 @@ import io.tidemark.log.core.LogRunner;
 import io.tidemark.log.core.LogState;
 import io.tidemark.log.core.LogTruncation;
 import io.tidemark.log.core.ReadPages;
-import io.tidemark.log.core.RecordAppender;
 import io.tidemark.log.core.WriterGuard;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.store.StandaloneLogRunner;
 import io.tidemark.log.store.StoreSalvage;
+import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +60,7 @@ public final class Log implements AutoCloseable {
 
     private final LogState state;
     private final LogAppender appender;
-    private final RecordAppender records;
+    private final GuardedWrites writes;
     private final LogReader reader;
     private final LogTruncation truncation;
     private final LogFlusher flusher;
@@ -71,17 +74,20 @@ public final class Log implements AutoCloseable {
 
     private @Nullable LogRunner own;
     private @Nullable LogPositions positions;
+    /** Whether a close has released everything. Guarded by {@code closeLock}. */
+    private boolean isReleased;
 
     Log(LogState state, RecoveryReport report, boolean isShared) {
         this.state = state;
         this.report = report;
         appender = new LogAppender(state);
-        records = new RecordAppender(state, appender);
+
         reader = new LogReader(state);
         truncation = new LogTruncation(state);
         flusher = new LogFlusher(state, appender);
         retention = new LogRetention(state);
         ownership = new WriterGuard(state.partition(), isShared, appender::release);
+        writes = new GuardedWrites(state, appender, ownership, this::requireEnd);
         producers = new LogProducers(state, reader);
         maintenance = new LogMaintenance(this, state, appender, flusher, retention, ownership);
     }
@@ -251,12 +257,29 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Returns whether the log rejects writes because a write or fsync failed, or its files were deleted or replaced.
+     * Returns whether the log rejects writes because a write or fsync failed, its files were deleted or replaced, or
+     * an {@link Error} interrupted a change.
      *
      * @return true until the log is closed and opened again
      */
     public boolean isFailed() {
         return state.isFailed();
+    }
+
+    /**
+     * Adds a listener that is called once if the log {@linkplain #isFailed() fails}, or has failed already. It is
+     * called by the log's maintenance thread, or else by the next {@code maintain()}, unless the log is closed first.
+     * It may close the log. What it throws is logged.
+     *
+     * @param listener receives the failure
+     * @throws IllegalStateException if the log is closed
+     */
+    public void onFailure(Consumer<StorageException> listener) {
+        Objects.requireNonNull(listener, "listener");
+        synchronized (closeLock) {
+            state.requireOpen();
+            state.callbacks().onFailure(this, listener);
+        }
     }
 
     /**
@@ -296,22 +319,12 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
-        ownership.enter();
-        try {
-            return appender.append(batch, index, length, leaderEpoch);
-        } finally {
-            ownership.exit();
-        }
+        return writes.append(batch, index, length, leaderEpoch, null);
     }
 
     /** Like {@link #append(DirectBuffer, int, int, int)}, with rules that replace those of the configuration. */
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
-        ownership.enter();
-        try {
-            return appender.append(batch, index, length, leaderEpoch, rules);
-        } finally {
-            ownership.exit();
-        }
+        return writes.append(batch, index, length, leaderEpoch, Objects.requireNonNull(rules, "rules"));
     }
 
     /** Returns the append time that the last append set, or -1 if it set none. Call it on the writer's thread. */
@@ -341,12 +354,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public long append(byte @Nullable [] key, byte @Nullable [] value) {
-        ownership.enter();
-        try {
-            return records.append(key, value);
-        } finally {
-            ownership.exit();
-        }
+        return writes.append(NO_OFFSET, key, value);
     }
 
     /**
@@ -362,12 +370,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public long append(BatchBuilder batch) {
-        ownership.enter();
-        try {
-            return records.append(batch);
-        } finally {
-            ownership.exit();
-        }
+        return writes.append(NO_OFFSET, batch);
     }
 
     /**
@@ -377,13 +380,8 @@ public final class Log implements AutoCloseable {
      * @throws OffsetMismatchException if the log ends elsewhere; nothing was stored
      */
     public long appendIf(long expectedOffset, byte @Nullable [] key, byte @Nullable [] value) {
-        ownership.enter();
-        try {
-            requireEnd(expectedOffset);
-            return records.append(key, value);
-        } finally {
-            ownership.exit();
-        }
+        LogState.requireOffset(expectedOffset);
+        return writes.append(expectedOffset, key, value);
     }
 
     /**
@@ -393,17 +391,11 @@ public final class Log implements AutoCloseable {
      * @throws OffsetMismatchException if the log ends elsewhere; nothing was stored
      */
     public long appendIf(long expectedOffset, BatchBuilder batch) {
-        ownership.enter();
-        try {
-            requireEnd(expectedOffset);
-            return records.append(batch);
-        } finally {
-            ownership.exit();
-        }
+        LogState.requireOffset(expectedOffset);
+        return writes.append(expectedOffset, batch);
     }
 
     private void requireEnd(long expectedOffset) {
-        LogState.requireOffset(expectedOffset);
         state.requireWritable();
         if (appender.end() != expectedOffset) {
             throw new OffsetMismatchException(partition(), expectedOffset, appender.end());
@@ -425,12 +417,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
-        ownership.enter();
-        try {
-            return appender.appendReplicated(batches, index, length, maxEpoch);
-        } finally {
-            ownership.exit();
-        }
+        return writes.appendReplicated(batches, index, length, maxEpoch);
     }
 
     /**
@@ -440,12 +427,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public boolean retryAllocation() {
-        ownership.enter();
-        try {
-            return appender.retryAllocation();
-        } finally {
-            ownership.exit();
-        }
+        return ownership.call(() -> appender.retryAllocation() ? 1 : 0) == 1;
     }
 
     /**
@@ -457,13 +439,11 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public void startEpoch(int leaderEpoch) {
-        ownership.enter();
-        try {
+        ownership.call(() -> {
             state.requireWritable();
             appender.startEpoch(leaderEpoch);
-        } finally {
-            ownership.exit();
-        }
+            return 0;
+        });
     }
 
     /**
@@ -486,19 +466,17 @@ public final class Log implements AutoCloseable {
      */
     public long truncateTo(long offset) {
         LogState.requireOffset(offset);
-        ownership.enter();
-        try {
+        return ownership.call(() -> {
             settleForTruncation();
             final long end = truncation.truncateTo(offset);
             lowerPositions();
             state.callbacks().sizeLimit().invalidate();
             return end;
-        } finally {
-            ownership.exit();
-        }
+        });
     }
 
     private void settleForTruncation() {
+        Headroom.requireStack();
         state.requireWritable();
         state.fileCheck().requireActive();
         appender.settle();
@@ -513,15 +491,13 @@ public final class Log implements AutoCloseable {
      */
     public void truncateFullyAndStartAt(long offset) {
         LogState.requireOffset(offset);
-        ownership.enter();
-        try {
+        ownership.call(() -> {
             settleForTruncation();
             truncation.restartAt(offset);
-            state.callbacks().sizeLimit().invalidate();
             lowerPositions();
-        } finally {
-            ownership.exit();
-        }
+            state.callbacks().sizeLimit().invalidate();
+            return 0;
+        });
     }
 
     /**
@@ -530,12 +506,7 @@ public final class Log implements AutoCloseable {
      * any thread writes them early, and the hold continues. Has no effect on other logs. Owner thread only.
      */
     public void holdAppends() {
-        ownership.enter();
-        try {
-            appender.hold();
-        } finally {
-            ownership.exit();
-        }
+        writes.hold();
     }
 
     /**
@@ -545,12 +516,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public void releaseAppends() {
-        ownership.enter();
-        try {
-            appender.release();
-        } finally {
-            ownership.exit();
-        }
+        writes.release();
     }
 
     /**
@@ -585,12 +551,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public int doOwnerWork() {
-        ownership.enter();
-        try {
-            return appender.doDueWork();
-        } finally {
-            ownership.exit();
-        }
+        return writes.doDueWork();
     }
 
     /**
@@ -607,6 +568,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public long deleteRecordsBefore(long offset) {
+        Headroom.requireStack();
         LogState.requireOffset(offset);
         return retention.deleteBefore(offset, flusher);
     }
@@ -622,6 +584,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if an I/O error occurs or the log is corrupt
      */
     public long compact() {
+        Headroom.requireStack();
         state.requireWritable();
         if (!config().cleanupPolicy().compacts()) {
             throw new IllegalStateException("compaction is not enabled: log=" + partition()
@@ -793,6 +756,7 @@ public final class Log implements AutoCloseable {
      * @throws IllegalStateException if the log is closed
      */
     public LogTail tail(long fromOffset) {
+        Headroom.requireStack();
         state.requireOpen();
         return new LogTail(this, state, fromOffset);
     }
@@ -833,7 +797,8 @@ public final class Log implements AutoCloseable {
     /**
      * Flushes the log, trims preallocated space, writes the indexes and epoch history, and releases files and mappings.
      * Existing leases remain valid. Waits for an append in progress; later appends are rejected. Thread-safe and
-     * idempotent: every call returns only when the log can be opened again, even if the thread is interrupted.
+     * idempotent: every call returns only when the log can be opened again, even if the thread is interrupted. If it
+     * throws an {@link Error}, call it again.
      *
      * @throws StorageException if not everything could be made durable; the log is closed nevertheless
      */
@@ -843,12 +808,14 @@ public final class Log implements AutoCloseable {
             // A callback of this thread's own close, which cannot be waited for.
             return;
         }
+        Headroom.requireStack();
         final LogRunner alone = own;
         if (alone == null) {
             closeFiles();
             return;
         }
         alone.stop();
+        Headroom.awaitHeap();
         try {
             closeFiles();
         } catch (final RuntimeException | Error e) {
@@ -869,20 +836,21 @@ public final class Log implements AutoCloseable {
 
     private void closeFiles() {
         synchronized (closeLock) {
-            if (state.isClosed()) {
+            if (isReleased) {
                 return;
             }
             final StorageException problem;
-            ownership.enterToClose();
             try {
-                synchronized (state.flushLock()) {
-                    state.markClosed();
-                    problem = maintenance.finish();
+                synchronized (ownership.closeLock()) {
+                    ownership.awaitWriter();
+                    synchronized (state.flushLock()) {
+                        problem = maintenance.finish();
+                    }
                 }
             } finally {
-                ownership.exitClosed();
                 announceClosed();
             }
+            isReleased = true;
             if (problem != null) {
                 throw problem;
             }
@@ -898,6 +866,7 @@ public final class Log implements AutoCloseable {
     void abandon() throws IOException {
         synchronized (closeLock) {
             if (!state.isClosed()) {
+                isReleased = true;
                 try {
                     maintenance.abandon();
                 } finally {

@@ -11,6 +11,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.store.LogDirectories;
+import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -199,6 +200,9 @@ public final class LogPositions {
                 allowDeletionIfCorrupt();
             } catch (final IOException e) {
                 throw state.fail("positions cannot be lowered to the log end", e);
+            } catch (final RuntimeException | Error e) {
+                state.abort(e);
+                throw e;
             }
         }
     }
@@ -222,6 +226,7 @@ public final class LogPositions {
     }
 
     private Map<String, Long> read() {
+        Headroom.requireStack();
         state.requireOpen();
         try {
             return file.read(state.bounds().get(Bound.POSITIONS_SUM));

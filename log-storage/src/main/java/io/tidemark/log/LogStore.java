@@ -30,6 +30,7 @@ import io.tidemark.log.store.StoreMemory;
 import io.tidemark.log.store.StoreMetadata;
 import io.tidemark.log.store.StoreRecovery;
 import io.tidemark.log.store.StoreScrubber;
+import io.tidemark.log.thread.Headroom;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -319,6 +320,7 @@ public final class LogStore implements AutoCloseable {
         Objects.requireNonNull(config, "config");
         Objects.requireNonNull(use.retentionLimit(), "retentionLimit");
         requireOpen();
+        Headroom.requireStack();
         if (!busy.add(tp)) {
             throw new IllegalStateException("log is being opened: log=" + tp + "; open it once");
         }
@@ -689,6 +691,7 @@ public final class LogStore implements AutoCloseable {
      * @return the number of work items completed
      */
     public int maintain() {
+        listeners.failureListeners().run();
         synchronized (maintenanceLock) {
             clock.observe();
             reserveFiles.refill();
@@ -720,15 +723,15 @@ public final class LogStore implements AutoCloseable {
     /** The first thread to get the monitor does the work, so a listener never waits for a close that waits for it. */
     @SuppressWarnings("try") // Only the closing matters.
     private void release(Runnable work) {
+        Headroom.requireStack();
         closed = true;
         awaitOpenings();
         synchronized (maintenanceLock) {
-            if (isReleased) {
-                return;
-            }
-            isReleased = true;
             try (Closeable unused = lock) {
-                work.run();
+                if (!isReleased) {
+                    isReleased = true;
+                    work.run();
+                }
             } catch (final IOException e) {
                 throw failed("lock cannot be released", e);
             }

@@ -57,6 +57,8 @@ public final class LogTail implements AutoCloseable {
     private boolean isFlushedOnly;
     private boolean isInPlace;
     private boolean skipsLost;
+    /** Whether an error may have left the cursor beyond the position. */
+    private boolean isTorn;
 
     LogTail(Log log, LogState state, long fromOffset) {
         this(log, state, new TailPosition(fromOffset, state.view().generation()));
@@ -130,11 +132,12 @@ public final class LogTail implements AutoCloseable {
      * @throws OffsetOutOfRangeException if the position was deleted or truncated; the exception says where the log
      *     begins
      * @throws IllegalStateException if the log or this was closed
-     * @throws StorageException if a read fails or the log is corrupt; the next call retries
+     * @throws StorageException if a read fails or the log is corrupt; the next call retries. Also instead of
+     * waiting on a log that {@linkplain Log#isFailed() has failed}
      */
     public Optional<LogRecord> next(Duration timeout) throws InterruptedException {
         try {
-            return await(timeout) ? Optional.of(take()) : Optional.empty();
+            return await(timeout) ? take() : Optional.empty();
         } finally {
             leave();
         }
@@ -181,17 +184,18 @@ public final class LogTail implements AutoCloseable {
         return cursor;
     }
 
-    private LogRecord take() {
+    private Optional<LogRecord> take() {
         boolean isCopied = false;
         try {
-            final LogRecord record = LogRecord.copyOf(cursor);
-            position.set(record.offset() + 1);
+            final Optional<LogRecord> record = Optional.of(LogRecord.copyOf(cursor));
+            position.set(cursor.offset() + 1);
             isCopied = true;
             return record;
         } catch (final InternalError e) {
             throw unreadable(e);
         } finally {
             if (!isCopied) {
+                isTorn = true;
                 discard();
             }
         }
@@ -205,7 +209,7 @@ public final class LogTail implements AutoCloseable {
     List<LogRecord> take(int recordsMax) {
         skipsLost = true;
         try {
-            return LogRecord.collect(recordsMax, () -> find() >= 0 ? take() : null);
+            return LogRecord.collect(recordsMax, () -> find() >= 0 ? take().orElseThrow() : null);
         } finally {
             leave();
         }
@@ -252,6 +256,7 @@ public final class LogTail implements AutoCloseable {
             isDelivered = true;
         } finally {
             if (!isDelivered) {
+                isTorn = true;
                 position.set(offset);
                 discard();
             }
@@ -267,8 +272,12 @@ public final class LogTail implements AutoCloseable {
         final long startNs = state.clock().nanoTime();
         long leftNs = timeoutNs;
         while (leftNs > 0 && state.signal().await(this::hasChanged, state.clock(), leftNs)) {
+            final boolean hadFailed = state.isFailed();
             if (find() >= 0) {
                 return true;
+            }
+            if (hadFailed) {
+                throw state.failed("log has failed, so no more records will arrive");
             }
             leftNs = timeoutNs - (state.clock().nanoTime() - startNs);
         }
@@ -277,7 +286,7 @@ public final class LogTail implements AutoCloseable {
 
     /** Whether the log has changed or closed since the last read. */
     private boolean hasChanged() {
-        return visibleEnd() != readEnd || isOutdated() || position.isClosed();
+        return visibleEnd() != readEnd || isOutdated() || position.isClosed() || state.isFailed();
     }
 
     private long visibleEnd() {
@@ -307,7 +316,7 @@ public final class LogTail implements AutoCloseable {
      * @return its offset, negative when there is none yet
      */
     private long find() {
-        if (!guard.isEntered() || state.view() != checkedView || state.isClosed() || position.isClosed()) {
+        if (isTorn || !guard.isEntered() || state.view() != checkedView || state.isClosed() || position.isClosed()) {
             resume();
         }
         try {
@@ -318,6 +327,9 @@ public final class LogTail implements AutoCloseable {
                 discard();
             }
             throw unreadable(e);
+        } catch (final Error e) {
+            isTorn = true;
+            throw e;
         }
     }
 
@@ -346,8 +358,9 @@ public final class LogTail implements AutoCloseable {
     private void resume() {
         enter();
         checkedView = state.view();
-        if (isOutdated() || !window.resume()) {
+        if (isTorn || isOutdated() || !window.resume()) {
             discard();
+            isTorn = false;
         }
     }
 

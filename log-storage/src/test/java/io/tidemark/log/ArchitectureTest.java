@@ -93,7 +93,8 @@ class ArchitectureTest {
             .resideInAPackage("io.tidemark.log.io..")
             .should()
             .onlyDependOnClassesThat()
-            .resideInAnyPackage("io.tidemark.log.io..", "java..", "org.agrona..", "org.jspecify..");
+            .resideInAnyPackage(
+                    "io.tidemark.log.io..", "io.tidemark.log.thread", "java..", "org.agrona..", "org.jspecify..");
 
     @ArchTest
     static final ArchRule CHECKPOINTS_DEPEND_ON_LOWER_LAYERS_ONLY = classes()

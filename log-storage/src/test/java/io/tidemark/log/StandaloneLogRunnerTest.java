@@ -55,7 +55,7 @@ class StandaloneLogRunnerTest {
                 threads().stream().filter(each -> !others.contains(each)).toList());
     }
 
-    // The state is unknown after an Error, so all later appends fail.
+    // The state is unknown after an Error other than a lack of memory, so all later appends fail.
     @Test
     void shouldFailTheLogAfterAnError() {
         final FaultyFileSystem disk = new FaultyFileSystem();
@@ -68,7 +68,7 @@ class StandaloneLogRunnerTest {
         final Log log = StandaloneLogRunner.openStandalone(
                 store, LogConfig.builder().segmentBytes(1 << 20).build(), true);
         log.append(new byte[10]);
-        disk.failAll(Call.OPEN, file -> file.toString().contains("recovery-points"), new OutOfMemoryError("injected"));
+        disk.failAll(Call.OPEN, file -> file.toString().contains("recovery-points"), new LinkageError("injected"));
         try {
             // Makes another checkpoint due, in case the first has been written.
             log.flush();

@@ -3,7 +3,7 @@
  * {@code Runner} first. Not API.
  *
  * <p>{@code log-storage} and {@code coordination-api} do not depend on each other, so each has this package. {@code
- * RunnerCopyTest} checks that the two differ only in its name.
+ * RunnerCopyTest} checks that their common classes differ only in its name.
  */
 @NullMarked
 package io.tidemark.coordination.thread;

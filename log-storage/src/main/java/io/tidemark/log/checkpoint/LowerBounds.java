@@ -186,6 +186,10 @@ public final class LowerBounds {
                 e.addSuppressed(also);
                 throw e;
             }
+        } catch (final RuntimeException | Error e) {
+            // A retry must write again.
+            values[slot(bound)] = before;
+            throw e;
         }
     }
 

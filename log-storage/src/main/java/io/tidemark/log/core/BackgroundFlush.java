@@ -5,6 +5,7 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
+import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -86,7 +87,8 @@ public final class BackgroundFlush {
         return requestedMs;
     }
 
-    /** Flushes and seals the rolled segments, or else flushes the active one. An error fails the log. */
+    /** Flushes and seals the rolled segments, or else flushes the active one. An error fails the log, but a lack of
+     * memory only delays the flush. */
     public void run() {
         try {
             if (hasRolled()) {
@@ -97,8 +99,8 @@ public final class BackgroundFlush {
         } catch (final NoSpaceException e) {
             // No fsync has failed, and the indexes can be written later.
             retryAtMs = state.storeClock().nowMs() + SPACE_RETRY_MS;
-        } catch (final IOException | RuntimeException | InternalError e) {
-            if (NoDescriptorException.explains(e)) {
+        } catch (final IOException | RuntimeException | Error e) {
+            if ((!(e instanceof IOException) && Runner.isOutOfMemory(e)) || NoDescriptorException.explains(e)) {
                 retryAtMs = state.storeClock().nowMs() + DESCRIPTOR_RETRY_MS;
             } else {
                 failUnlessClosed(e);
@@ -189,7 +191,11 @@ public final class BackgroundFlush {
     private void failUnlessClosed(Throwable cause) {
         synchronized (state.flushLock()) {
             if (!state.isClosed()) {
-                state.failInBackground("log cannot be flushed to disk", cause);
+                try {
+                    state.failInBackground("log cannot be flushed to disk", cause);
+                } finally {
+                    state.abortInBackground(cause);
+                }
             }
         }
     }

@@ -25,6 +25,7 @@ import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.SegmentWriter;
+import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
 import java.time.Duration;
 import org.agrona.DirectBuffer;
@@ -339,16 +340,15 @@ public final class LogAppender {
             DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
         final long lastOffset =
                 baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
-        boolean isChanging = true;
+        boolean isPublishing = false;
         try {
             final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
-            isChanging = false;
             appendTimeMs = isStamped ? state.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
             final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
             if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
                 throw state.fail("write to mapped memory failed verification", null);
             }
-            isChanging = true;
+            isPublishing = true;
             writer.publish(lastOffset, length);
             if (!writer.gathers()) {
                 state.publishEnd(lastOffset + 1);
@@ -377,12 +377,15 @@ public final class LogAppender {
         } catch (final InternalError e) {
             // A mapped page is inaccessible. The JVM may throw this some time after the access.
             throw state.fail("mapped memory cannot be accessed", e);
-        } catch (final OutOfMemoryError e) {
-            // Unpublished bytes are overwritten by the next batch, but a roll or publication may be half done.
-            if (!isChanging) {
-                throw e;
+        } catch (final Error e) {
+            // Unpublished bytes are overwritten by the next batch. There may be no stack for a call.
+            if (isPublishing && state.failure == null) {
+                state.failure = e;
             }
-            throw state.fail("batch cannot be appended", e);
+            if (state.failure != null && e instanceof OutOfMemoryError) {
+                throw state.fail("batch cannot be appended", e);
+            }
+            throw e;
         }
     }
 
@@ -417,12 +420,11 @@ public final class LogAppender {
         SegmentWriter writer = state.writer();
         if (writer != null && writer.isEmptyAndSmallerThan(length)) {
             // An empty segment cannot roll, so map it again with room for the batch.
-            writer.stop();
-            writer.segment().unpin();
-            state.setWriter(null);
+            stop(writer);
             writer = null;
         }
         if (writer == null) {
+            Headroom.requireStack();
             state.callbacks().writerOpens();
             state.fileCheck().requireActive();
             writer = writerOf(state.view().active(), state.view().active().size() == 0 ? length : 0);
@@ -438,6 +440,18 @@ public final class LogAppender {
             }
         }
         return writer.mustRoll(length, lastOffset) ? roll(writer, length, nextBase) : writer;
+    }
+
+    private void stop(SegmentWriter writer) throws IOException {
+        Headroom.requireStack();
+        try {
+            writer.stop();
+            writer.segment().unpin();
+            state.setWriter(null);
+        } catch (final RuntimeException | Error e) {
+            state.abort(e);
+            throw e;
+        }
     }
 
     /** A batch above the segment size gets a segment of its own. */
@@ -460,12 +474,25 @@ public final class LogAppender {
      * immediately, so recovery can treat an untrimmed non-final segment as evidence of data loss.
      */
     private SegmentWriter roll(SegmentWriter old, int length, long baseOffset) throws IOException {
+        Headroom.requireStack();
         state.fileCheck().requireActive();
         final Segment segment = Segment.empty(state.files(), baseOffset);
-        final FileSystem fileSystem = state.files().fileSystem();
-        SegmentWriter writer = null;
         // Usually a no-op, unless maintenance is a segment behind or this is the first roll.
         state.directorySync().sync();
+        try {
+            return rollTo(segment, old, length);
+        } catch (final InternalError e) {
+            // The caller fails the log with its own message.
+            throw e;
+        } catch (final RuntimeException | Error e) {
+            state.abort(e);
+            throw e;
+        }
+    }
+
+    private SegmentWriter rollTo(Segment segment, SegmentWriter old, int length) throws IOException {
+        final FileSystem fileSystem = state.files().fileSystem();
+        SegmentWriter writer = null;
         try {
             fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
             writer = writerOf(segment, length);
@@ -522,9 +549,7 @@ public final class LogAppender {
             return 0;
         }
         state.fileCheck().requireActive();
-        writer.stop();
-        writer.segment().unpin();
-        state.setWriter(null);
+        stop(writer);
         state.setParked(true);
         return 1;
     }
@@ -536,8 +561,19 @@ public final class LogAppender {
         if (active.size() == 0) {
             return 0;
         }
+        Headroom.requireStack();
         state.fileCheck().requireActive();
         final Segment segment = Segment.empty(state.files(), view.endOffset());
+        try {
+            rollIdleTo(segment, active);
+            return 1;
+        } catch (final RuntimeException | Error e) {
+            state.abort(e);
+            throw e;
+        }
+    }
+
+    private void rollIdleTo(Segment segment, Segment active) throws IOException {
         StoreFileSystem.createSegment(state.files().fileSystem(), segment.path());
         final SegmentWriter writer = state.writer();
         if (writer != null) {
@@ -553,7 +589,6 @@ public final class LogAppender {
         state.directorySync().changed();
         state.roll(segment);
         state.setWriter(null);
-        return 1;
     }
 
     private void undo(Segment segment, @Nullable SegmentWriter writer) throws IOException {

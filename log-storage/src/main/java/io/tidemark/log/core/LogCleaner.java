@@ -12,18 +12,22 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.segment.LogView;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the compaction passes of one log. Maintenance thread only, unless stated otherwise. */
 public final class LogCleaner {
     private static final long RETRY_MS = 30_000;
+    private static final long MEMORY_RETRY_MS = 1_000;
 
     private final Log log;
     private final LogState state;
     private final LogRetention retention;
     private final SkippedSegments skipped;
     private long retryAtMs = Long.MIN_VALUE;
+    private long shortageEndsMs = Long.MIN_VALUE;
     /** The store's size limit asks for compaction up to this offset, regardless of the dirty ratio. */
     private long wantedBelow;
 
@@ -261,6 +265,12 @@ public final class LogCleaner {
 
     /** Reports the failure of a background pass and delays the next. */
     public void retryLater(Throwable cause, long nowMs) {
+        if (Runner.isOutOfMemory(cause) && (nowMs >= shortageEndsMs || !Headroom.hasHeap())) {
+            // Only a repeated failure in a heap that has room shows that the pass itself is too large.
+            shortageEndsMs = nowMs + 2 * RETRY_MS;
+            retryAtMs = nowMs + MEMORY_RETRY_MS;
+            return;
+        }
         retryAtMs = nowMs + RETRY_MS;
         // Initializing a logger opens files.
         if (!state.isFailed() && !state.isClosed() && !NoDescriptorException.explains(cause)) {

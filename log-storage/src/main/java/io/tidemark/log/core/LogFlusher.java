@@ -6,6 +6,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
+import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
 
 /**
@@ -55,7 +56,7 @@ public final class LogFlusher {
     }
 
     private void flushInGroup(long upToOffset) {
-        if (upToOffset <= state.flushedOffset() || !group.join(upToOffset)) {
+        if (upToOffset <= state.flushedOffset() || !joinGroup(upToOffset)) {
             state.requireWritable();
         } else {
             try {
@@ -65,6 +66,12 @@ public final class LogFlusher {
             }
         }
         state.fileCheck().checkAtFlush();
+    }
+
+    /** The others would wait for ever for a member that overflows its stack. */
+    private boolean joinGroup(long upToOffset) {
+        Headroom.requireStack();
+        return group.join(upToOffset);
     }
 
     private void flushAsLeader(long upToOffset) {
@@ -245,6 +252,7 @@ public final class LogFlusher {
     /** Releases all mappings and files; leases remain valid. */
     void retireAll() throws IOException {
         appender.abandon();
+        state.removal().retireExpired();
         state.fileCheck().end();
         state.bounds().closeFile();
         final SegmentWriter writer = state.writer();

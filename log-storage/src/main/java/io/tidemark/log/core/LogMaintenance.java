@@ -8,6 +8,7 @@ import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
+import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -71,8 +72,9 @@ public final class LogMaintenance {
 
     public int run(long nowMs) throws IOException {
         if (state.isFailed() && !isMarked) {
-            isMarked = true;
+            state.recordFailure();
             FailureMarker.write(state.files());
+            isMarked = true;
         }
         if (state.isClosed() || state.isFailed()) {
             return 0;
@@ -109,8 +111,20 @@ public final class LogMaintenance {
         return state.changed();
     }
 
+    /** Fails the log, unless memory was short: a step that cannot be repeated has then failed the log itself. */
     public void fail(Throwable cause) {
-        state.failInBackground("maintenance failed", cause);
+        if (cause instanceof IOException || !Runner.isOutOfMemory(cause)) {
+            try {
+                state.failInBackground("maintenance failed", cause);
+            } finally {
+                state.abortInBackground(cause);
+            }
+        }
+    }
+
+    /** Returns the failure of a log that has failed. Thread-safe. */
+    public StorageException failure() {
+        return state.failed("log has failed");
     }
 
     /** Writes the cause of the log's failure to the platform logger. */
@@ -280,7 +294,20 @@ public final class LogMaintenance {
      * @return what went wrong; null when nothing did
      */
     public @Nullable StorageException finish() {
-        StorageException problem = null;
+        // It is closed already if an Error interrupted an earlier call.
+        final boolean isRepeated = state.isClosed();
+        state.markClosed();
+        StorageException problem = isRepeated ? null : makeDurable();
+        state.recordFailure();
+        try {
+            flusher.retireAll();
+        } catch (final IOException e) {
+            problem = problem != null ? problem : state.fail("files cannot be closed", e);
+        }
+        return problem;
+    }
+
+    private @Nullable StorageException makeDurable() {
         try {
             final boolean hadFailed = state.isFailed();
             state.fileCheck().checkAtClose();
@@ -292,35 +319,28 @@ public final class LogMaintenance {
                 settings.finish();
                 // The close stays clean, so that the next open also finds that the log has shrunk.
                 final Segment gone = state.fileCheck().findMissing(state.view().segmentCount());
-                problem = gone == null ? null : LogFileCheck.missing(gone);
+                return gone == null ? null : LogFileCheck.missing(gone);
             } else {
                 FailureMarker.write(state.files());
                 final boolean mayHaveLost = state.fileCheck().hasFoundLoss() || appender.end() > state.flushedOffset();
-                problem = !hadFailed || (state.isStandalone() && mayHaveLost) ? state.unreportedFailure() : null;
+                return !hadFailed || (state.isStandalone() && mayHaveLost) ? state.unreportedFailure() : null;
             }
         } catch (final IOException | RuntimeException | Error e) {
-            problem = state.fail("log cannot be closed cleanly", e);
+            state.abort(e);
+            return state.fail("log cannot be closed cleanly", e);
         }
-        try {
-            flusher.retireAll();
-        } catch (final IOException e) {
-            problem = problem != null ? problem : state.fail("files cannot be closed", e);
-        }
-        return problem;
     }
 
     /** Waits for the owner, then releases files and mappings without writing. */
     public void abandon() throws IOException {
-        ownership.enterToClose();
-        try {
+        synchronized (ownership.closeLock()) {
+            ownership.awaitWriter();
             synchronized (state.flushLock()) {
                 if (!state.isClosed()) {
                     state.markClosed();
                     flusher.retireAll();
                 }
             }
-        } finally {
-            ownership.exitClosed();
         }
     }
 }

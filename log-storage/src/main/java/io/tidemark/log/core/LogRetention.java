@@ -46,6 +46,8 @@ public final class LogRetention {
     private long bornMs = UNKNOWN;
     private long inheritedEnd;
     private long seenBytes;
+    /** Whether the map ran out of memory while it grew. It would then never grow again. */
+    private boolean isMapOverfull;
 
     public LogRetention(LogState state) {
         this.state = state;
@@ -72,10 +74,10 @@ public final class LogRetention {
             begin(base, end, nowMs);
         } else if (base != activeBase) {
             if (base != seenEnd) {
-                storedAtMs.put(activeBase, nowMs);
+                setStoredAt(activeBase, nowMs);
             } else if (changedMs != UNKNOWN) {
                 // No append since the last check, and a roll does not reset the age.
-                storedAtMs.put(activeBase, changedMs);
+                setStoredAt(activeBase, changedMs);
             }
             begin(base, end, nowMs);
         } else if (end != seenEnd) {
@@ -156,7 +158,7 @@ public final class LogRetention {
         long at = storedAtMs.get(base);
         if (at == UNKNOWN) {
             at = base < inheritedEnd ? fileTime(segment, nowMs) : nowMs;
-            storedAtMs.put(base, at);
+            setStoredAt(base, at);
         }
         return at;
     }
@@ -168,8 +170,17 @@ public final class LogRetention {
             newestMs = Math.max(newestMs, storedAtMs.remove(source.baseOffset()));
         }
         if (newestMs != UNKNOWN) {
-            storedAtMs.put(sources.get(0).baseOffset(), newestMs);
+            setStoredAt(sources.get(0).baseOffset(), newestMs);
         }
+    }
+
+    private void setStoredAt(long baseOffset, long timeMs) {
+        if (isMapOverfull) {
+            storedAtMs.compact();
+        }
+        isMapOverfull = true;
+        storedAtMs.put(baseOffset, timeMs);
+        isMapOverfull = false;
     }
 
     private long fileTime(Segment segment, long nowMs) {
@@ -334,11 +345,9 @@ public final class LogRetention {
     /** Deletes the oldest segments. The caller holds the flush lock. */
     private void drop(int dropped, long startOffset) throws IOException {
         state.bounds().raiseDurably(LowerBounds.Bound.LOG_START, startOffset);
-        final LogView before = state.advanceStart(dropped, startOffset);
+        removal.retireExpired();
+        removal.expire(state.advanceStart(dropped, startOffset), dropped);
         state.callbacks().sizeLimit().invalidate();
-        for (int i = 0; i < dropped; i++) {
-            removal.expire(before.segment(i));
-        }
         try {
             removal.removeExpired();
         } catch (final NoDescriptorException e) {

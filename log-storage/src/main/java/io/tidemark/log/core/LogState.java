@@ -82,8 +82,10 @@ public final class LogState {
     private volatile boolean parkRequested;
     /** Whether the mapping was released and the file should be closed. */
     private volatile boolean parked;
-    /** Why the log failed permanently; null while it has not. */
-    private volatile @Nullable Throwable failure;
+    /** Why the log failed permanently; null while it has not. Code that may have no stack left stores it directly. */
+    volatile @Nullable Throwable failure;
+    /** Whether the store knows of the failure. */
+    private volatile boolean isFailureRecorded;
     /** Whether the log failed in the background, and no call has thrown for that yet. */
     private volatile boolean isFailureUnreported;
     /** A snapshot of the producers that is to be written; null when there is none. */
@@ -131,15 +133,21 @@ public final class LogState {
     }
 
     public void requireWritable() {
-        final Throwable cause = failure;
-        if (cause != null) {
+        if (failure != null) {
+            final StorageException error = failed("log has failed and rejects writes");
             isFailureUnreported = false;
-            throw new StorageException(
-                    "log has failed and rejects writes: log=" + partition + ", directory=" + logDir.directory()
-                            + "; see the cause, check the disk, then close and open the log again",
-                    cause);
+            throw error;
         }
         requireOpen();
+    }
+
+    /** Returns the error for a call on a log that has failed. */
+    public StorageException failed(String what) {
+        recordFailure();
+        return new StorageException(
+                what + ": log=" + partition + ", directory=" + logDir.directory()
+                        + "; see the cause, check the disk, then close and open the log again",
+                failure);
     }
 
     public static void requireOffset(long offset) {
@@ -159,17 +167,52 @@ public final class LogState {
      * callers can distinguish corruption from an I/O error.
      */
     public StorageException fail(String what, @Nullable Throwable cause) {
-        final String text = what + ": log=" + partition + ", directory=" + logDir.directory()
-                + "; the log now rejects writes: check the disk, then close and open it again";
-        final StorageException error = cause instanceof CorruptLogException
-                ? new CorruptLogException(text, cause)
-                : new StorageException(text, cause);
+        final StorageException error;
+        try {
+            final String text = what + ": log=" + partition + ", directory=" + logDir.directory()
+                    + "; the log now rejects writes: check the disk, then close and open it again";
+            error = cause instanceof CorruptLogException
+                    ? new CorruptLogException(text, cause)
+                    : new StorageException(text, cause);
+        } catch (final Error e) {
+            if (failure == null) {
+                failure = cause == null ? e : cause;
+            }
+            throw e;
+        }
         if (failure == null) {
             failure = error;
+        }
+        recordFailure();
+        return error;
+    }
+
+    /**
+     * Fails the log, without allocating, after an unexpected throwable in a step that may be half done. A {@link
+     * StorageException} is expected: its thrower has decided whether the log fails.
+     */
+    public void abort(Throwable cause) {
+        if (failure == null && !(cause instanceof StorageException)) {
+            failure = cause;
+            changed.set();
+        }
+    }
+
+    /** Like {@link #abort}, where there is no caller to throw to. */
+    void abortInBackground(Throwable cause) {
+        if (failure == null) {
+            isFailureUnreported = true;
+            abort(cause);
+        }
+    }
+
+    /** Tells the store of a failure. That needs memory, so it is repeated by whoever sees the failure next. */
+    void recordFailure() {
+        if (failure != null && !isFailureRecorded) {
             changed.set();
             callbacks().failed();
+            isFailureRecorded = true;
         }
-        return error;
     }
 
     /** Fails the log where there is no caller to throw to. */
@@ -506,8 +549,9 @@ public final class LogState {
     LogView advanceStart(int dropped, long startOffset) {
         synchronized (viewLock) {
             final LogView before = view;
+            final LeaderEpochs remaining = epochs.startingAt(startOffset);
             view = before.startingAt(dropped, startOffset);
-            epochs = epochs.startingAt(startOffset);
+            epochs = remaining;
             changed.set();
             return before;
         }
@@ -563,7 +607,7 @@ public final class LogState {
     void storeCleanerCheckpoint(CleanerCheckpoint checkpoint) throws IOException {
         try {
             checkpoint.write(logDir);
-        } catch (final IOException e) {
+        } catch (final IOException | RuntimeException | Error e) {
             // Either version may be on disk now.
             uncertainCleanedOffset = Math.max(uncertainCleanedOffset, checkpoint.cleanedOffset());
             throw e;

@@ -118,6 +118,15 @@ public final class LogTruncation {
     }
 
     private long cutAt(LogView view, int kept, int position, long newEnd) throws IOException {
+        try {
+            return replaceEnd(view, kept, position, newEnd);
+        } catch (final RuntimeException | Error e) {
+            state.abort(e);
+            throw e;
+        }
+    }
+
+    private long replaceEnd(LogView view, int kept, int position, long newEnd) throws IOException {
         final FileSystem fileSystem = state.files().fileSystem();
         final Segment split = position > 0 && position < view.segment(kept - 1).size() ? view.segment(kept - 1) : null;
         final Segment active = Segment.empty(state.files(), newEnd);

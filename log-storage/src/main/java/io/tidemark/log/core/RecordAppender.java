@@ -3,6 +3,7 @@ package io.tidemark.log.core;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.thread.Headroom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,8 @@ public final class RecordAppender {
         final long nowMs = state.storeClock().wallClock().time();
         if (Math.max(0L, keyLength) + Math.max(0L, valueLength) <= SingleRecordEncoder.PAYLOAD_MAX && nowMs >= 0) {
             if (encoder == null) {
+                // A class whose initializer overflows the stack is unusable from then on.
+                Headroom.requireStack();
                 encoder = new SingleRecordEncoder();
             }
             return appender.appendBuilt(encoder.buffer(), encoder.encode(nowMs, key, value));

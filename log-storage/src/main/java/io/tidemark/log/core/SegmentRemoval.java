@@ -4,6 +4,7 @@ import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.recovery.MergeMarker;
+import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
@@ -24,6 +25,11 @@ final class SegmentRemoval {
     private final Queue<Expired> expired = new ConcurrentLinkedQueue<>();
 
     private volatile @Nullable Merge merge;
+    /** An earlier view whose segments from {@code retired} to {@code dropped} are not yet queued. */
+    private volatile @Nullable LogView expiring;
+
+    private int retired;
+    private int dropped;
 
     private record Merge(MergeMarker marker, List<Long> replaced) {}
 
@@ -33,9 +39,21 @@ final class SegmentRemoval {
         this.state = state;
     }
 
-    /** Retires a segment below the log start and queues it for {@link #removeExpired}. */
-    void expire(Segment segment) throws IOException {
-        expired.add(new Expired(segment, segment.retire()));
+    /** Notes, without allocating, that a view's oldest segments have left. Call {@link #retireExpired} first. */
+    void expire(LogView before, int count) {
+        retired = 0;
+        dropped = count;
+        expiring = before;
+    }
+
+    /** Retires those segments and queues them for {@link #removeExpired}. Can be repeated after an error. */
+    void retireExpired() throws IOException {
+        final LogView before = expiring;
+        for (; before != null && retired < dropped; retired++) {
+            final Segment segment = before.segment(retired);
+            expired.add(new Expired(segment, segment.retire()));
+        }
+        expiring = null;
     }
 
     /** Queues the marker and the replaced segments of a compaction for {@link #removeExpired}. */
@@ -45,6 +63,7 @@ final class SegmentRemoval {
 
     /** Removes each queued segment durably before the next, so that a power failure leaves no gap. */
     void removeExpired() throws IOException {
+        retireExpired();
         final Merge unfinished = merge;
         if (unfinished != null) {
             unfinished.marker.complete(state.files(), unfinished.replaced);
@@ -57,9 +76,9 @@ final class SegmentRemoval {
         }
     }
 
-    /** Continues a removal that ran out of descriptors or found a file in use. Takes the flush lock itself. */
+    /** Continues a removal that lacked descriptors or memory, or found a file in use. Takes the flush lock itself. */
     void resume() throws IOException {
-        if (merge != null || !expired.isEmpty()) {
+        if (merge != null || expiring != null || !expired.isEmpty()) {
             synchronized (state.flushLock()) {
                 if (!state.isClosed() && !state.isFailed()) {
                     removeUnlessInUse();

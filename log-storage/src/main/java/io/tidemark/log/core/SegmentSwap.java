@@ -31,6 +31,8 @@ final class SegmentSwap {
         final MergeMarker marker = new MergeMarker(cleaned.baseOffset(), endOffset);
         state.removal().removeExpired();
         final ProducerSnapshot snapshot = snapshots.takeForRewrite(cleaned.baseOffset(), endOffset);
+        final List<Long> replaced =
+                sources.stream().skip(1).map(Segment::baseOffset).toList();
         boolean isRenamed = false;
         try {
             // From here on, readers of the sources open and write no files.
@@ -48,20 +50,20 @@ final class SegmentSwap {
             sources.get(0).suspendReads();
             logDir.fileSystem().rename(copy, cleaned.path());
             isRenamed = true;
+            state.removal().completeLater(marker, replaced);
+            state.replaceSegments(sources.size(), cleaned);
         } catch (final NoSpaceException | NoDescriptorException e) {
             throw e;
         } catch (final IOException e) {
             throw state.fail("compacted segment cannot be installed", e);
+        } catch (final RuntimeException | Error e) {
+            state.abort(e);
+            throw e;
         } finally {
             if (!isRenamed) {
                 sources.forEach(Segment::cancelHold);
             }
         }
-        state.removal()
-                .completeLater(
-                        marker,
-                        sources.stream().skip(1).map(Segment::baseOffset).toList());
-        state.replaceSegments(sources.size(), cleaned);
         sources.forEach(Segment::endReads);
         try {
             state.removal().removeExpired();

@@ -2,9 +2,11 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** The calls from a log to its store. Thread-safe. */
 public interface StoreCallbacks {
@@ -31,6 +33,9 @@ public interface StoreCallbacks {
 
     /** Reports a log failure: unflushed data may be lost even without a reboot. */
     void failed();
+
+    /** See {@link Log#onFailure}. */
+    void onFailure(Log log, Consumer<StorageException> listener);
 
     boolean mustFail(Log log, CorruptLogException corruption);
 

@@ -1,9 +1,11 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Headroom;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +18,22 @@ import org.jspecify.annotations.Nullable;
  * <p>Closing unmaps memory, so it must wait for the writer or the JVM would crash. The owner announces entry and then
  * checks for a close; the closer announces itself and then checks for the owner. A full fence on each side ensures that
  * one sees the other.
+ *
+ * <p>Leaving needs no method call, because any call can overflow the application's stack. That is why the lock is a
+ * monitor.
  */
 public final class WriterGuard {
+    /** A change to the log. The parameters pass its arguments without allocating. */
+    @FunctionalInterface
+    public interface Write<A, B> {
+        long apply(@Nullable A first, @Nullable B second, long number, int index, int length);
+    }
+
+    private static final Write<LongSupplier, Void> SUPPLY =
+            (work, none, number, index, length) -> Objects.requireNonNull(work).getAsLong();
+    /** How many writes check the stack first, after one has overflowed it. */
+    private static final int STACK_CHECKS = 1_000;
+
     /** An executor starts the next task while the thread of the previous one is still ending. */
     private static final long OWNER_END_WAIT_MS = 500;
 
@@ -35,13 +51,15 @@ public final class WriterGuard {
     private final boolean isShared;
     private final Runnable onOwnerEnded;
     /** Held to change the owner, or to work on a log without one. */
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Object lock = new Object();
 
     private volatile @Nullable Thread owner;
     /** Depth of the owner's nested calls. Written only by the owner. */
     private volatile int inside;
 
     private volatile boolean isClosing;
+    /** Written by the owner or under the lock. */
+    private int stackChecksLeft;
 
     /** {@code onOwnerEnded} completes what an owner left unfinished when its thread ended. */
     public WriterGuard(TopicPartition partition, boolean isShared, Runnable onOwnerEnded) {
@@ -50,38 +68,67 @@ public final class WriterGuard {
         this.isShared = isShared;
     }
 
-    /** Call before changing the log end, paired with {@link #exit()}. */
-    public void enter() {
+    /** Runs work that may change the log end. */
+    public long call(LongSupplier work) {
+        return write(SUPPLY, work, null, 0, 0, 0);
+    }
+
+    /** Like {@link #call}, with arguments. */
+    public <A, B> long write(
+            Write<A, B> write, @Nullable A first, @Nullable B second, long number, int index, int length) {
         if (isShared) {
-            lock.lock();
-            return;
+            synchronized (lock) {
+                try {
+                    checkStack();
+                    return write.apply(first, second, number, index, length);
+                } catch (final StackOverflowError e) {
+                    stackChecksLeft = STACK_CHECKS;
+                    throw e;
+                }
+            }
         }
         if (owner != Thread.currentThread()) {
             claim();
         }
-        final int before = (int) INSIDE.get(this);
-        // The volatile store is the fence before the load after it; see the class comment.
-        inside = before + 1;
-        if (isClosing && before == 0) {
-            awaitClosed();
+        final int before = inside;
+        try {
+            // The volatile store is the fence before the load after it; see the class comment.
+            inside = before + 1;
+            if (isClosing && before == 0) {
+                awaitClosed();
+            }
+            checkStack();
+            final long result = write.apply(first, second, number, index, length);
+            INSIDE.setRelease(this, before);
+            return result;
+        } catch (final Throwable thrown) {
+            inside = before;
+            if (thrown instanceof StackOverflowError) {
+                stackChecksLeft = STACK_CHECKS;
+            }
+            throw thrown;
+        }
+    }
+
+    /** A thread that unwinds an overflow may append at every depth, and one of those would stop halfway. */
+    private void checkStack() {
+        if (stackChecksLeft > 0) {
+            stackChecksLeft--;
+            Headroom.requireStack();
         }
     }
 
     /** Waits for the close to finish, so that the owner then sees a closed log. */
     private void awaitClosed() {
         INSIDE.setRelease(this, 0);
-        lock.lock();
-        try {
+        synchronized (lock) {
             inside = 1;
-        } finally {
-            lock.unlock();
         }
     }
 
     private void claim() {
         awaitOwnerEnd();
-        lock.lock();
-        try {
+        synchronized (lock) {
             forgetEndedOwner();
             final Thread other = owner;
             if (other != null) {
@@ -90,8 +137,6 @@ public final class WriterGuard {
                         + "; append from one thread, or call releaseOwnership() on the owner thread first");
             }
             owner = Thread.currentThread();
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -123,9 +168,13 @@ public final class WriterGuard {
         }
     }
 
-    /** Waits for an append in progress and blocks new ones until {@link #exitClosed()}. */
-    public void enterToClose() {
-        lock.lock();
+    /** Returns the monitor to hold for a close. It blocks new appends once {@link #awaitWriter} has returned. */
+    public Object closeLock() {
+        return lock;
+    }
+
+    /** Waits for an append in progress. Requires {@link #closeLock}. */
+    public void awaitWriter() {
         isClosing = true;
         final Thread other = owner;
         if (other != null && other != Thread.currentThread()) {
@@ -135,26 +184,11 @@ public final class WriterGuard {
         }
     }
 
-    public void exitClosed() {
-        lock.unlock();
-    }
-
-    public void exit() {
-        if (isShared) {
-            lock.unlock();
-        } else {
-            INSIDE.setRelease(this, (int) INSIDE.get(this) - 1);
-        }
-    }
-
     /** Lets another thread become the owner; has no effect if the caller is not the owner. */
     public void releaseOwnership() {
         if (owner == Thread.currentThread()) {
-            lock.lock();
-            try {
+            synchronized (lock) {
                 owner = null;
-            } finally {
-                lock.unlock();
             }
         }
     }
@@ -165,16 +199,13 @@ public final class WriterGuard {
 
     /** Runs the work if the caller is the owner or there is none, and returns whether it ran. */
     boolean tryRun(Runnable work) {
-        lock.lock();
-        try {
+        synchronized (lock) {
             forgetEndedOwner();
             if (owner != null && owner != Thread.currentThread()) {
                 return false;
             }
             work.run();
             return true;
-        } finally {
-            lock.unlock();
         }
     }
 }

@@ -39,6 +39,8 @@ final class ChannelHandle implements FileHandle {
     private volatile boolean closed;
     private volatile @Nullable AsynchronousFileChannel fsyncChannel;
     private int fsyncs;
+    /** Whether an fsync may have failed unnoticed: without memory, the JVM throws an Error for its IOException. */
+    private volatile boolean isInDoubt;
 
     ChannelHandle(Path path, OpenMode mode, FileChannel channel) throws IOException {
         this.path = path;
@@ -160,9 +162,18 @@ final class ChannelHandle implements FileHandle {
 
     @Override
     public void force() throws IOException {
+        if (isInDoubt) {
+            throw new IOException(
+                    "an Error interrupted an earlier fsync; recent writes may not be durable: file=" + path);
+        }
         final AsynchronousFileChannel kept = fsyncChannel;
         if (kept != null) {
-            kept.force(false);
+            try {
+                kept.force(false);
+            } catch (final Error e) {
+                isInDoubt = true;
+                throw e;
+            }
             return;
         }
         final AsynchronousFileChannel second = openFsyncChannel();
@@ -173,7 +184,7 @@ final class ChannelHandle implements FileHandle {
                 reopen(current, new ClosedChannelException());
             }
             // Only this descriptor is sure to report errors from before the second one was opened.
-            channel.force(false);
+            forceChannel();
         } catch (final ClosedChannelException e) {
             if (closed) {
                 throw e;
@@ -213,6 +224,15 @@ final class ChannelHandle implements FileHandle {
             fsyncChannel = second;
         } else {
             second.close();
+        }
+    }
+
+    private void forceChannel() throws IOException {
+        try {
+            channel.force(false);
+        } catch (final Error e) {
+            isInDoubt = true;
+            throw e;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
@@ -32,15 +33,14 @@ final class UninterruptibleMap implements Runnable {
             return channel.map(mode, 0, size);
         }
         final UninterruptibleMap call = new UninterruptibleMap(channel, mode, size);
-        final Thread helper = new Thread(null, call, "mmap-for-tidemark", 0, false);
-        helper.setDaemon(true);
+        final Thread helper = new Runner("mmap-for-tidemark", Runner.DETACHED).newThread(call);
         try {
             helper.start();
         } catch (final OutOfMemoryError noThreadAvailable) {
             // A possible leak is better than a failed log.
             return channel.map(mode, 0, size);
         }
-        join(helper);
+        Runner.join(helper);
         return call.result();
     }
 
@@ -50,20 +50,6 @@ final class UninterruptibleMap implements Runnable {
             mapping = channel.map(mode, 0, size);
         } catch (final IOException | RuntimeException | Error e) {
             failure = e;
-        }
-    }
-
-    private static void join(Thread helper) {
-        boolean isInterrupted = false;
-        while (helper.isAlive()) {
-            try {
-                helper.join();
-            } catch (final InterruptedException e) {
-                isInterrupted = true;
-            }
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -85,24 +85,24 @@ public final class DeferredFileCleanup {
             return 0;
         }
         int count = 0;
-        final Map<Path, Entry> inUse = new LinkedHashMap<>();
+
         for (final Iterator<Map.Entry<Path, Entry>> all = entries.entrySet().iterator(); all.hasNext(); ) {
             final Map.Entry<Path, Entry> next = all.next();
             if (next.getKey().startsWith(directory) && next.getValue().isFree()) {
-                all.remove();
                 try {
                     next.getValue().action.run(false);
+                    all.remove();
                     count++;
                 } catch (final FileInUseException e) {
-                    inUse.put(next.getKey(), next.getValue());
+                    // Kept for a later call, as after a lack of descriptors or memory.
                 } catch (final NoDescriptorException e) {
-                    entries.putAll(inUse);
-                    entries.put(next.getKey(), next.getValue());
+                    throw e;
+                } catch (final IOException e) {
+                    all.remove();
                     throw e;
                 }
             }
         }
-        entries.putAll(inUse);
         return count;
     }
 

@@ -349,16 +349,17 @@ public final class Segment {
         final FileHandle open;
         final List<MappedFile> leased;
         synchronized (this) {
-            retired = true;
-            pinned = false;
+            // Allocate first, so that the call can be repeated if the heap is full.
             dropped = mapping;
-            mapping = null;
-            open = file.take();
             leased = new ArrayList<>(replaced);
-            replaced.clear();
             if (dropped != null) {
                 leased.add(dropped);
             }
+            retired = true;
+            pinned = false;
+            mapping = null;
+            open = file.take();
+            replaced.clear();
             indexes.giveBack(leased);
         }
         endReads();

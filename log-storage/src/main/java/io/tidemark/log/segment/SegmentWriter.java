@@ -260,6 +260,27 @@ public final class SegmentWriter {
     public boolean store(
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
+        final int at = segment.size();
+        try {
+            return storeAtEnd(batch, from, length, baseOffset, leaderEpoch, stamp);
+        } catch (final Error e) {
+            if (gatherer == null) {
+                // Part of the batch may be stored. As after a full disk, zeros replace it. There may be no stack for a
+                // call.
+                if (staleEnd < at + length) {
+                    staleEnd = at + length;
+                }
+                synchronized (this) {
+                    allocated = at;
+                }
+            }
+            throw e;
+        }
+    }
+
+    private boolean storeAtEnd(
+            DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
+            throws IOException {
         isMapped = chooseMapping(length);
         if (balance == BALANCE_MAX && isMapped) {
             // After a run of small batches, neither balance can rise further.

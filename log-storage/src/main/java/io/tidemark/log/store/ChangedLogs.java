@@ -24,10 +24,10 @@ final class ChangedLogs {
     @SuppressWarnings("ReferenceEquality")
     List<Log> select(List<Log> logs, long nowMs) {
         if (logs != known) {
-            known = logs;
             flags.clear();
             logs.forEach(log -> flags.add(LogMaintenance.of(log).flag()));
             flags.forEach(flag -> flag.reportTo(any));
+            known = logs;
         }
         selected.clear();
         if (logs.size() <= SMALL_STORE_LOGS || nowMs >= allDueMs) {

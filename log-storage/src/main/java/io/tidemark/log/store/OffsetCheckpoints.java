@@ -34,8 +34,8 @@ public final class OffsetCheckpoints {
     private final long intervalNs;
     private final NanoClock clock;
     private final Map<TopicPartition, Long> recoveryPoints;
-    private final Map<TopicPartition, Long> highWatermarks;
-    private final Map<TopicPartition, Long> logStarts;
+    private Map<TopicPartition, Long> highWatermarks;
+    private Map<TopicPartition, Long> logStarts;
     /** Removed logs that may still have entries in the files. */
     private final Set<TopicPartition> forgotten = new HashSet<>();
 
@@ -272,14 +272,13 @@ public final class OffsetCheckpoints {
         next.values().removeIf(start -> start == 0);
         try {
             areStartsWritten = logStartFiles.write(next);
-        } catch (final NoDescriptorException e) {
+        } catch (final NoDescriptorException | RuntimeException | Error e) {
             areStartsWritten = false;
             areStartsUncertain = true;
             throw e;
         }
         areStartsUncertain = false;
-        logStarts.clear();
-        logStarts.putAll(next);
+        logStarts = next;
     }
 
     /** Drops a log's entries in memory only; see {@link #writeForgotten()}. */
@@ -363,19 +362,20 @@ public final class OffsetCheckpoints {
         if (areHighWatermarksWritten && forgotten.isEmpty() && next.equals(highWatermarks)) {
             return;
         }
+        final Map<TopicPartition, Long> highest = new HashMap<>(highWatermarks);
+        next.forEach((partition, offset) -> highest.merge(partition, offset, Math::max));
         areHighWatermarksWritten = false;
         try {
             highWatermarkFile.write(next);
         } catch (final NoSpaceException e) {
             // The old file is intact.
             throw e;
-        } catch (final IOException e) {
+        } catch (final IOException | RuntimeException | Error e) {
             // The new file may be in place, so a later truncation must lower its values too.
-            next.forEach((partition, offset) -> highWatermarks.merge(partition, offset, Math::max));
+            highWatermarks = highest;
             throw e;
         }
-        highWatermarks.clear();
-        highWatermarks.putAll(next);
+        highWatermarks = next;
         areHighWatermarksWritten = true;
     }
 }

@@ -12,14 +12,13 @@ import io.tidemark.log.core.Internals;
 import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogRunner;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.log.thread.Workers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.agrona.concurrent.BackoffIdleStrategy;
@@ -31,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * Owns the store and the daemon threads of a standalone log: one for maintenance, and one for its fsyncs while there
  * are any.
  *
- * <p>The maintenance thread ignores interrupts and runs until the log is closed. Anything it throws fails the log,
- * because a log that silently lost its maintenance would fill the disk and recover slowly.
+ * <p>The maintenance thread ignores interrupts and runs until the log is closed. It repeats a cycle that ran out of
+ * memory. Anything else it throws fails the log, because a log that silently lost its maintenance would fill the disk
+ * and recover slowly.
  */
 public final class StandaloneLogRunner implements LogRunner {
     public static final TopicPartition STANDALONE = new TopicPartition("log", 0);
@@ -40,17 +40,30 @@ public final class StandaloneLogRunner implements LogRunner {
     private static final long PARK_MAX_NS = 100_000_000;
 
     private static final long REMINDER_DELAY_NS = 3_000_000_000L;
-    private static final long FLUSH_THREAD_IDLE_SECONDS = 10;
+    private static final Duration FLUSH_THREAD_IDLE = Duration.ofSeconds(10);
+    /** At least 20 seconds. A shorter shortage is not logged, because it could break the host's logging for good. */
+    private static final int FAILED_CYCLES_TO_WARN = 1_000;
 
     private final LogStore store;
-    private @Nullable ExecutorService flushes;
+    private final Log log;
+    private final LogMaintenance maintenance;
+    private final Runner runner = new Runner("tidemark-log-maintenance");
+    private final Runnable cycle = this::cycle;
+    private final Runnable failLog = this::failLog;
+    private @Nullable Workers flushes;
     private @Nullable Thread thread;
-    private volatile @Nullable Thread flushThread;
     private volatile boolean isStopped;
     private volatile boolean isMaintained;
 
-    private StandaloneLogRunner(LogStore store) {
+    // Maintenance thread only.
+    private int work;
+    private int failedCycles;
+    private boolean isReported;
+
+    private StandaloneLogRunner(LogStore store, Log log) {
         this.store = store;
+        this.log = log;
+        maintenance = LogMaintenance.of(log);
     }
 
     public static Log openStandalone(Path dir, LogConfig config, LogStoreConfig storeConfig, boolean isShared) {
@@ -61,7 +74,7 @@ public final class StandaloneLogRunner implements LogRunner {
     public static Log openWithReminder(Path dir, LogConfig config) {
         return open(openStore(dir, config, LogStoreConfig.defaults()), config, false, (own, log) -> {
             if (needsMaintenance(log.config())) {
-                own.start(() -> own.remind(dir));
+                own.start(own.runner.newThread(() -> own.remind(dir)));
             }
         });
     }
@@ -108,7 +121,7 @@ public final class StandaloneLogRunner implements LogRunner {
         return open(store, config, isShared, (own, log) -> {
             if (isShared) {
                 own.startFlushes();
-                own.start(() -> own.run(log));
+                own.start(own.runner.newThread(own::run, own.failLog));
             }
         });
     }
@@ -119,7 +132,7 @@ public final class StandaloneLogRunner implements LogRunner {
             final UUID id =
                     store.topicIdOf(STANDALONE).orElseGet(() -> Internals.get().assignTopicId(store, STANDALONE));
             final Log log = Internals.get().openLog(store, STANDALONE, id, config, isShared);
-            final StandaloneLogRunner own = new StandaloneLogRunner(store);
+            final StandaloneLogRunner own = new StandaloneLogRunner(store, log);
             Internals.get().setRunner(log, own);
             starter.accept(own, log);
             return log;
@@ -134,47 +147,53 @@ public final class StandaloneLogRunner implements LogRunner {
     }
 
     private void startFlushes() {
-        final ExecutorService pool = new ThreadPoolExecutor(
-                0, 1, FLUSH_THREAD_IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    final Thread created = newThread("tidemark-log-flush", task);
-                    flushThread = created;
-                    return created;
-                });
+        final Workers pool = new Workers(new Runner("tidemark-log-flush"), 1, FLUSH_THREAD_IDLE, maintenance::fail);
         flushes = pool;
         store.flushOn(pool);
     }
 
-    private void start(Runnable task) {
-        final Thread started = newThread("tidemark-log-maintenance", task);
-        thread = started;
-        started.start();
+    private void start(Thread created) {
+        thread = created;
+        created.start();
     }
 
-    private static Thread newThread(String name, Runnable task) {
-        final Thread created = Executors.defaultThreadFactory().newThread(task);
-        created.setName(name);
-        created.setDaemon(true);
-        return created;
-    }
-
-    private void run(Log log) {
+    private void run() {
         final IdleStrategy idle = new BackoffIdleStrategy(0, 0, PARK_MIN_NS, PARK_MAX_NS);
-        boolean isReported = false;
         while (!isStopped) {
-            int work = 0;
+            work = 0;
             try {
-                work = maintain();
-            } catch (final RuntimeException | Error e) {
-                LogMaintenance.of(log).fail(e);
-            }
-            if (!isReported && log.isFailed()) {
-                // The host may never append again, which is the only other way to learn the cause.
-                isReported = true;
-                LogMaintenance.of(log).reportFailure();
+                failedCycles = runner.attempt(cycle) ? 0 : failedCycles + 1;
+            } catch (final Throwable thrown) {
+                // The cycles continue, to report the failure and to call the listeners.
+                runner.fail(thrown);
+                runner.cleanUp(failLog);
             }
             // Clear the flag, or parking would return immediately.
             final boolean unused = Thread.interrupted();
             idle.idle(work);
+        }
+    }
+
+    private void cycle() {
+        if (!isReported && log.isFailed() && Headroom.hasHeap()) {
+            // The host may never append again and may have no listener.
+            isReported = true;
+            maintenance.reportFailure();
+        }
+        if (failedCycles == FAILED_CYCLES_TO_WARN) {
+            System.getLogger(Log.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "maintenance keeps running out of memory, so flushes and retention are delayed: log=" + log
+                                    + "; raise -Xmx or -XX:MaxDirectMemorySize");
+        }
+        work = maintain();
+    }
+
+    private void failLog() {
+        final Throwable failure = runner.failure();
+        if (failure != null && !log.isFailed()) {
+            maintenance.fail(failure);
         }
     }
 
@@ -192,24 +211,10 @@ public final class StandaloneLogRunner implements LogRunner {
         }
         isStopped = true;
         LockSupport.unpark(started);
-        join(started);
+        Runner.join(started);
         if (flushes != null) {
-            flushes.shutdown();
-            join(flushThread);
-        }
-    }
-
-    private static void join(@Nullable Thread started) {
-        boolean isInterrupted = false;
-        while (started != null && started != Thread.currentThread() && started.isAlive()) {
-            try {
-                started.join();
-            } catch (final InterruptedException e) {
-                isInterrupted = true;
-            }
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
+            flushes.shutDown();
+            Runner.join(flushes.thread(0));
         }
     }
 

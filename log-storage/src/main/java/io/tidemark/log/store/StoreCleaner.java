@@ -43,8 +43,12 @@ public final class StoreCleaner {
                 stop(true);
             }
         } catch (final IOException | RuntimeException | InternalError | OutOfMemoryError e) {
-            stop(true);
-            current.cleaner.retryLater(e, nowMs);
+            running = null;
+            try {
+                current.pass.release(true);
+            } finally {
+                current.cleaner.retryLater(e, nowMs);
+            }
         }
         return 1;
     }

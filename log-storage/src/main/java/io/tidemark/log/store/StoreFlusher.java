@@ -66,6 +66,7 @@ public final class StoreFlusher {
     int run(List<Log> all, List<Log> changed, long nowMs) {
         // Read first, so that the counts include the effect of the last round.
         final boolean isBusy = isInFlight;
+        due.clear();
         count(changed, changed.size() == all.size(), nowMs);
         for (int i = 0; i < changed.size(); i++) {
             final BackgroundFlush log = LogMaintenance.of(changed.get(i)).backgroundFlush();
@@ -159,7 +160,7 @@ public final class StoreFlusher {
         try {
             executor.execute(task);
             isAccepted = true;
-        } catch (final RejectedExecutionException e) {
+        } catch (final RejectedExecutionException | OutOfMemoryError noThread) {
             task.run();
         } finally {
             if (!isAccepted) {

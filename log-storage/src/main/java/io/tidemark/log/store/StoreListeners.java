@@ -2,6 +2,7 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogStartChange;
@@ -21,6 +22,7 @@ public final class StoreListeners implements StoreCallbacks {
     private final StoreMetadata storeMetadata;
     private final OpenWriters writers;
     private final SizeLimit sizeLimit;
+    private final FailureListeners failureListeners = new FailureListeners();
     private final Consumer<Log> compaction;
     private final Set<TopicPartition> failed = ConcurrentHashMap.newKeySet();
     private volatile Consumer<Log> ownerWorkListener = log -> {};
@@ -38,6 +40,10 @@ public final class StoreListeners implements StoreCallbacks {
     /** Returns the logs that were closed after a failure, whose directories may be gone. */
     public Set<TopicPartition> failedLogs() {
         return failed;
+    }
+
+    public FailureListeners failureListeners() {
+        return failureListeners;
     }
 
     public void onOwnerWork(Consumer<Log> listener) {
@@ -95,6 +101,11 @@ public final class StoreListeners implements StoreCallbacks {
     }
 
     @Override
+    public void onFailure(Log log, Consumer<StorageException> listener) {
+        failureListeners.add(log, listener);
+    }
+
+    @Override
     public boolean mustFail(Log log, CorruptLogException corruption) {
         final BiPredicate<Log, CorruptLogException> listener = corruptionListener;
         final boolean isReplica = LogMaintenance.of(log).closedSegments().isReplica();
@@ -110,6 +121,7 @@ public final class StoreListeners implements StoreCallbacks {
         if (log.isFailed()) {
             failed.add(log.partition());
         }
+        failureListeners.remove(log);
         writers.closed(log);
         storeMetadata.logClosed(log);
         // Last, because a close of the store waits only for the logs that it finds.

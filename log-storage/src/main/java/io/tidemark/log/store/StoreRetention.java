@@ -14,6 +14,7 @@ import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionDecision;
 import io.tidemark.log.retention.RetentionPolicy;
 import io.tidemark.log.retention.SizeLimitPolicy;
+import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,9 @@ public final class StoreRetention {
     private long grownBytes;
     private boolean isOutgrown;
     private boolean isRejecting;
+    /** Whether the last check ran out of memory. */
+    private boolean isUnfinished;
+
     private long recountAtMs = Long.MIN_VALUE;
     private long nextWarningMs = Long.MIN_VALUE;
     /** Reused between checks to avoid allocation. */
@@ -69,15 +73,19 @@ public final class StoreRetention {
         isRejecting = pollRejection(nowMs);
         observeSizes(changed);
         final long pauseMs = isOutgrown ? Math.max(PAUSE_MS, open.size() / LOGS_PER_PAUSE_MS) : intervalMs;
-        if (!isRejecting && !isCompacted && nowMs - lastMs < Math.min(pauseMs, intervalMs)) {
+        if (!isUnfinished && !isRejecting && !isCompacted && nowMs - lastMs < Math.min(pauseMs, intervalMs)) {
             return work;
         }
         lastMs = nowMs;
         grownBytes = 0;
         isOutgrown = false;
+        isUnfinished = false;
         try {
             decide(open, nowMs);
             return work + act(bytesMax == LogConfig.UNLIMITED ? decisions : capped(isCompacted, nowMs), nowMs);
+        } catch (final RuntimeException | Error e) {
+            isUnfinished = Runner.isOutOfMemory(e);
+            throw e;
         } finally {
             logs.clear();
             truncations.clear();

@@ -31,6 +31,9 @@ public final class Runner implements ThreadFactory {
         void beforeCleanup(String runnerName);
     }
 
+    /** Creates threads that inherit no thread-local values. */
+    public static final Constructor DETACHED = (group, task, name) -> new Thread(group, task, name, 0, false);
+
     private static final long PAUSE_NS = 20_000_000;
     private static final int CAUSES_MAX = 8;
     /** For throwables other than a lack of memory, which are unlikely to pass. */
