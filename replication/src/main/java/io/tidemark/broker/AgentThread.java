@@ -1,19 +1,22 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.transport.NettyTransport;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
+import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.IdleStrategy;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an agent on a dedicated thread. The broker's owner calls {@link #start} and {@link #stop}.
  *
- * <p>The agent keeps running after any throwable and is always closed. An unrequested exit is reported as a failure,
- * because the broker would otherwise stay registered without serving. Agrona's {@code AgentRunner} exits silently on an
- * interrupt, and does not close the agent after an {@link Error}.
+ * <p>An agent handles the errors that it can recover from. Any other throwable fails the broker, and so does an
+ * unrequested exit. The agent keeps running after a throwable, to release its waiters, and is always closed.
  */
 final class AgentThread implements RunningAgent {
     /** Backoff after an error, which may recur immediately. */
@@ -21,23 +24,28 @@ final class AgentThread implements RunningAgent {
 
     private final Agent agent;
     private final IdleStrategy idleStrategy;
-    private final Consumer<Throwable> onError;
+    private final BooleanSupplier hasMemory;
+    private final AgentErrors errors;
+    private final Runner runner;
     private final Thread thread;
+    private final Runnable handleError = this::handleError;
     private volatile boolean isStopped;
+    private @Nullable Throwable error;
 
-    private AgentThread(String name, Agent agent, IdleStrategy idleStrategy, Consumer<Throwable> onError) {
+    private AgentThread(
+            String name, Agent agent, IdleStrategy idleStrategy, BooleanSupplier hasMemory, AgentErrors errors) {
         this.agent = agent;
         this.idleStrategy = idleStrategy;
-        this.onError = onError;
-        this.thread = SystemDependencies.newThread(name, this::run);
+        this.hasMemory = hasMemory;
+        this.errors = errors;
+        this.runner = NettyTransport.runner(name);
+        this.thread = runner.newThread(this::run, this::close);
     }
 
-    /**
-     * Starts the agent. {@code onError} runs on the new thread for each throwable, and for an external interrupt, after
-     * which the agent is closed.
-     */
-    static AgentThread start(String name, Agent agent, IdleStrategy idleStrategy, Consumer<Throwable> onError) {
-        AgentThread started = new AgentThread(name, agent, idleStrategy, onError);
+    /** Starts the agent, which waits between its cycles while {@code hasMemory} is false. */
+    static AgentThread start(
+            String name, Agent agent, IdleStrategy idleStrategy, BooleanSupplier hasMemory, AgentErrors errors) {
+        AgentThread started = new AgentThread(name, agent, idleStrategy, hasMemory, errors);
         started.thread.start();
         return started;
     }
@@ -45,36 +53,68 @@ final class AgentThread implements RunningAgent {
     private void run() {
         try {
             agent.onStart();
-            // Clear the interrupt so that it does not affect onClose().
-            while (!Thread.interrupted() && !isStopped) {
-                cycle();
-            }
-            if (!isStopped) {
-                onError.accept(new IllegalStateException(
-                        "a broker thread was interrupted externally: thread=" + thread.getName()));
-            }
         } catch (Throwable thrown) {
-            onError.accept(thrown);
-        } finally {
-            close();
+            // The handler decides, because the start reports some causes better.
+            handle(thrown);
+            return;
+        }
+        // Clear the interrupt so that it does not affect onClose().
+        while (!Thread.interrupted() && !isStopped) {
+            cycle();
+        }
+        if (!isStopped) {
+            try {
+                report(new IllegalStateException(
+                        "a broker thread was interrupted externally: thread=" + thread.getName()));
+            } catch (Throwable thrown) {
+                report(thrown);
+            }
         }
     }
 
     private void cycle() {
         try {
-            idleStrategy.idle(agent.doWork());
+            if (hasMemory.getAsBoolean()) {
+                runner.step();
+                idleStrategy.idle(agent.doWork());
+            } else {
+                Runner.pause();
+            }
         } catch (Throwable thrown) {
-            onError.accept(thrown);
+            report(thrown);
             LockSupport.parkNanos(PAUSE_NS);
         }
     }
 
     private void close() {
+        Throwable escaped = runner.failure();
+        if (escaped != null) {
+            report(escaped);
+        }
         try {
             agent.onClose();
-        } catch (Throwable thrown) {
-            onError.accept(thrown);
+        } catch (RuntimeException | Error thrown) {
+            if (Runner.isOutOfMemory(thrown)) {
+                throw thrown;
+            }
+            report(thrown);
         }
+    }
+
+    private void report(Throwable thrown) {
+        errors.record(thrown);
+        handle(thrown);
+    }
+
+    private void handle(Throwable thrown) {
+        error = thrown;
+        if (!runner.cleanUp(handleError)) {
+            errors.record(thrown);
+        }
+    }
+
+    private void handleError() {
+        errors.handle(Objects.requireNonNull(error));
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.client.Client;
@@ -66,11 +65,11 @@ public final class Broker implements AutoCloseable {
                 config,
                 lifecycle.metrics()::image,
                 this::client,
-                task -> SystemDependencies.newThread(BrokerAgents.threadName(config, "sampler"), task),
                 SystemDependencies.nanoClock(),
                 SystemDependencies.epochClock());
         this.port = port;
-        this.clients = new EmbeddedClients(config, port, lifecycle.lanes(), lifecycle.security());
+        this.clients =
+                new EmbeddedClients(config, port, lifecycle.lanes(), lifecycle.security(), lifecycle::requireCluster);
     }
 
     /**
@@ -255,11 +254,12 @@ public final class Broker implements AutoCloseable {
      * idempotence hold when leadership moves, and callbacks run on the client's own thread.
      *
      * <p>Each call opens a new client with one thread. Closing the broker closes its embedded clients. This broker's
-     * authorizer does not apply to them.
+     * authorizer does not apply to them. If the broker fails they continue with the other brokers, or with {@code
+     * local:} fail all their operations.
      *
      * @param clientConfig the client's settings
      * @return a new client
-     * @throws IllegalStateException if the broker is closed
+     * @throws IllegalStateException if the broker is closed, or has failed and uses {@code local:}
      */
     public Client client(ClientConfig clientConfig) {
         return clients.open(Objects.requireNonNull(clientConfig, "clientConfig"));
@@ -380,7 +380,13 @@ public final class Broker implements AutoCloseable {
         synchronized (closeLock) {
             if (!isClosed) {
                 isClosed = true;
-                lifecycle.close(isClean);
+                try {
+                    lifecycle.close(isClean);
+                } catch (OutOfMemoryError e) {
+                    // The next call continues.
+                    isClosed = false;
+                    throw e;
+                }
                 String outcome = isClean ? "is closed" : "was aborted";
                 monitor.closed("the broker " + outcome);
                 LOG.info("broker {} {}", config.brokerId(), outcome);

@@ -17,6 +17,8 @@ import io.tidemark.log.JvmFlags;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.log.thread.Workers;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
 import io.tidemark.pipeline.LaneProxy;
@@ -37,11 +39,10 @@ import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NanoClock;
@@ -76,13 +77,19 @@ final class BrokerLifecycle {
     private @Nullable RunningAgent kafkaThread;
     private final List<AgentThread> syncThreads = new ArrayList<>();
     private final LoaderThreads loaders;
+    private final HeapReserve heap = new HeapReserve(nanoClock);
+    private final AgentErrors coordinationErrors;
+    private boolean isStoreShared;
 
     BrokerLifecycle(BrokerConfig config, BrokerMonitor monitor) {
         this.monitor = monitor;
         this.config = config;
-        stores = new StoreClients(config, guarded(this::coordinationThrew));
-        loaders = new LoaderThreads(BrokerAgents.threadName(config, "loader"), config.lanes());
-        invoker = config.threading() == ThreadingMode.INVOKER ? new HostInvoker(config.brokerId(), nanoClock) : null;
+        stores = new StoreClients(config, this::coordinationThrew);
+        coordinationErrors = errorsOf("a thread of the coordination client");
+        loaders = new LoaderThreads(threadName("loader"), config.lanes(), nanoClock, errorsOf("a loader thread"));
+        invoker = config.threading() == ThreadingMode.INVOKER
+                ? new HostInvoker(config.brokerId(), nanoClock, heap)
+                : null;
     }
 
     /**
@@ -92,6 +99,7 @@ final class BrokerLifecycle {
      */
     int start(Optional<Coordination> shared) {
         requireJvmFlags();
+        isStoreShared = shared.isPresent();
         MemoryDefaults.warning(config)
                 .ifPresent(details ->
                         LOG.warn("broker {} can run out of memory under load: {}", config.brokerId(), details));
@@ -149,7 +157,7 @@ final class BrokerLifecycle {
                         conductor.park();
                     }
                 }),
-                thrown -> conductor.fail("the conductor has failed: " + thrown, thrown));
+                errorsOf("the conductor", conductor::fail));
         awaitStarted(conductor, deadlineNs);
         checkStart();
         if (kafka != null) {
@@ -161,7 +169,11 @@ final class BrokerLifecycle {
     /** Runs early, so that health checks get a reply during recovery. */
     private void startHttp() {
         if (!config.httpListen().isEmpty()) {
-            http = new BrokerHttp(config, monitor::state, this::ensembleMembers, SystemDependencies::newThread);
+            http = new BrokerHttp(
+                    config,
+                    monitor::state,
+                    this::ensembleMembers,
+                    thrown -> fail("the HTTP server has failed", thrown));
             http.start();
         }
     }
@@ -176,12 +188,13 @@ final class BrokerLifecycle {
     }
 
     private void startKafka(ProtocolListener listener, ConductorAgent conductor, long deadlineNs) {
-        kafkaThread = startAgent(threadName("kafka"), listener, new ParkIdle(count -> listener.park()), thrown -> {
+        AgentErrors errors = errorsOf("the Kafka listener", (reason, thrown) -> {
             // A bind failure is reported through the endpoint future.
             if (!listener.endpoint().isCompletedExceptionally()) {
-                conductor.threadFailed("the Kafka listener has failed: " + thrown, thrown);
+                fail(reason, thrown);
             }
         });
+        kafkaThread = startAgent(threadName("kafka"), listener, new ParkIdle(count -> listener.park()), errors);
         conductor.advertiseKafka(await(listener.endpoint(), deadlineNs, "the Kafka listener did not start in time"));
     }
 
@@ -234,6 +247,19 @@ final class BrokerLifecycle {
         return current == null ? List.of() : current.lanes();
     }
 
+    /** Throws if the broker has failed and no other can take over, so that its embedded clients would wait in vain. */
+    void requireCluster() {
+        if (monitor.firstFailure().isRecorded()
+                && !isStoreShared
+                && moves().currentUri().startsWith("local:")) {
+            BrokerState state = monitor.state();
+            throw new IllegalStateException(
+                    "the only broker has failed: brokerId=" + config.brokerId() + ": " + state.reason()
+                            + "; close it and start a new one",
+                    state.cause().orElse(null));
+        }
+    }
+
     int invoke() {
         HostInvoker hosted = invoker;
         if (hosted == null) {
@@ -251,22 +277,19 @@ final class BrokerLifecycle {
     }
 
     /** Starts a non-blocking agent on a dedicated thread or on the host's invoker. */
-    private RunningAgent startAgent(String name, Agent agent, IdleStrategy idle, Consumer<Throwable> onError) {
+    private RunningAgent startAgent(String name, Agent agent, IdleStrategy idle, AgentErrors errors) {
         HostInvoker hosted = invoker;
         return hosted == null
-                ? AgentThread.start(name, agent, idle, guarded(onError))
-                : hosted.start(agent, guarded(onError));
+                ? AgentThread.start(name, agent, idle, heap::hasRoom, errors)
+                : hosted.start(name, agent, errors);
     }
 
-    /** Reports what an error handler throws, which would otherwise end the agent's thread or reach the host's. */
-    private Consumer<Throwable> guarded(Consumer<Throwable> onError) {
-        return thrown -> {
-            try {
-                onError.accept(thrown);
-            } catch (Throwable second) {
-                monitor.failed("an error could not be handled: " + thrown, second);
-            }
-        };
+    private AgentErrors errorsOf(String part) {
+        return errorsOf(part, this::fail);
+    }
+
+    private AgentErrors errorsOf(String part, BiConsumer<String, Throwable> handler) {
+        return new AgentErrors(monitor.firstFailure(), part + " has failed", handler);
     }
 
     private <T> T get(Future<T> future, long timeoutNs)
@@ -364,7 +387,8 @@ final class BrokerLifecycle {
     /** The client continues after an exception, such as a callback's timeout. After an Error an event may be lost. */
     private void coordinationThrew(Throwable thrown) {
         if (thrown instanceof Error) {
-            fail("a thread of the coordination client has failed: " + thrown, thrown);
+            coordinationErrors.record(thrown);
+            coordinationErrors.handle(thrown);
         } else {
             LOG.warn("broker {} continues after an exception in its coordination client", config.brokerId(), thrown);
         }
@@ -381,14 +405,18 @@ final class BrokerLifecycle {
     }
 
     private void recoverLogs(LogStore opened) {
-        ExecutorService threads = SystemDependencies.newThreads(threadName("recovery"), config.recoveryThreads());
+        Workers threads = new Workers(
+                new Runner(threadName("recovery")),
+                config.recoveryThreads(),
+                Duration.ZERO,
+                errorsOf("a recovery thread")::handle);
         try {
             new StartRecovery(config.brokerId(), nanoClock).run(opened, BrokerAgents.logConfig(config), threads);
         } catch (StorageException failed) {
             throw new BrokerStartException(
                     "logs cannot be recovered: brokerId=" + config.brokerId() + ": " + failed.getMessage(), failed);
         } finally {
-            threads.shutdown();
+            threads.shutDown();
         }
     }
 
@@ -398,10 +426,7 @@ final class BrokerLifecycle {
         FlushAgent agent = new FlushAgent(threadName("flush"));
         agent.wakeUp(parker::wakeUp);
         flushThread = AgentThread.start(
-                agent.roleName(),
-                agent,
-                new ParkIdle(parker::idle),
-                guarded(thrown -> created.conductor().threadFailed("the flush thread has failed", thrown)));
+                agent.roleName(), agent, new ParkIdle(parker::idle), heap::hasRoom, errorsOf("the flush thread"));
         created.store().flushOn(agent);
     }
 
@@ -418,26 +443,32 @@ final class BrokerLifecycle {
                 threadName("maintenance"),
                 created.maintenance(),
                 new ParkIdle(parker::idle),
-                guarded(thrown -> created.conductor().threadFailed("the maintenance thread has failed", thrown)));
+                // It fences the broker if the conductor waits for memory for too long.
+                () -> true,
+                errorsOf("the maintenance thread"));
     }
 
     private void startLane(int number, BrokerAgents created, long deadlineNs) {
         LaneAgent agent = created.lanes().get(number);
-        ConductorAgent owner = created.conductor();
         CompletableFuture<InetSocketAddress> address = agent.address();
         ThreadParker parker = new ThreadParker();
         agent.sync().wakeUp(parker::wakeUp);
         agent.loadOn(loaders);
         // A failed sync agent fails the lane: appends that wait for an fsync would never be acknowledged.
         syncThreads.add(AgentThread.start(
-                threadName("sync-" + number), agent.sync(), new ParkIdle(parker::idle), guarded(owner::laneFailed)));
+                threadName("sync-" + number),
+                agent.sync(),
+                new ParkIdle(parker::idle),
+                heap::hasRoom,
+                errorsOf("the lane")));
         LaneIdle idle = new LaneIdle(agent, new IdleYield(config.idleYield().toNanos(), nanoClock));
-        laneThreads.add(startAgent(threadName("lane-" + number), agent, idle, thrown -> {
+        AgentErrors errors = errorsOf("the lane", (reason, thrown) -> {
             // A bind failure is reported through the address future.
             if (!address.isCompletedExceptionally()) {
-                owner.laneFailed(thrown);
+                fail(reason, thrown);
             }
-        }));
+        });
+        laneThreads.add(startAgent(threadName("lane-" + number), agent, idle, errors));
         await(address, deadlineNs, "lane " + number + " did not start in time");
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.broker.BrokerState.Status;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorObserver;
+import io.tidemark.conductor.FirstFailure;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.text.LogText;
@@ -30,6 +31,7 @@ final class BrokerMonitor implements ConductorObserver {
     private static final int FAILURES_LOGGED = 8;
 
     private final BrokerConfig config;
+    private final FirstFailure first = new FirstFailure();
     private final List<ListenerThread> listeners = new ArrayList<>();
     /** Collected during the start too, but visible only while the broker is running. */
     private final Map<PartitionId, PartitionLeadership> leaderships = new LinkedHashMap<>();
@@ -41,6 +43,7 @@ final class BrokerMonitor implements ConductorObserver {
     private long incarnation = -1;
     private boolean isStopping;
     private long failures;
+    private boolean isFirstHandled;
     private int listenersAdded;
 
     BrokerMonitor(BrokerConfig config) {
@@ -48,11 +51,15 @@ final class BrokerMonitor implements ConductorObserver {
     }
 
     BrokerState state() {
+        if (first.isRecorded() && !hasEnded()) {
+            // The thread that failed may have had no memory for this.
+            enterFailed();
+        }
         return state;
     }
 
     synchronized List<PartitionLeadership> leaderships() {
-        return state.isRunning() ? List.copyOf(leaderships.values()) : List.of();
+        return state().isRunning() ? List.copyOf(leaderships.values()) : List.of();
     }
 
     synchronized void addListener(BrokerListener listener) {
@@ -136,17 +143,27 @@ final class BrokerMonitor implements ConductorObserver {
     }
 
     @Override
+    public FirstFailure firstFailure() {
+        return first;
+    }
+
+    @Override
     public void failed(String reason, @Nullable Throwable cause) {
+        first.record(reason, cause);
         long count;
         synchronized (this) {
-            if (cause != null && state.cause().equals(Optional.of(cause))) {
-                return;
+            if (!hasEnded()) {
+                enterFailed();
+            }
+            if (Objects.equals(cause, first.cause())) {
+                // The conductor logs the first failure, or the start throws it.
+                boolean isLogged = isFirstHandled || !isStopping;
+                isFirstHandled = true;
+                if (isLogged) {
+                    return;
+                }
             }
             count = ++failures;
-            if (enterFailed(reason, cause == null ? new IllegalStateException(reason) : cause) && !isStopping) {
-                // The conductor logs the first failure, or the start throws it.
-                return;
-            }
         }
         if (count <= FAILURES_LOGGED || Long.bitCount(count) == 1) {
             LOG.error(
@@ -156,6 +173,12 @@ final class BrokerMonitor implements ConductorObserver {
                     count,
                     cause);
         }
+    }
+
+    private void enterFailed() {
+        String text = first.text();
+        Throwable cause = first.cause();
+        enterFailed(text, cause == null ? new IllegalStateException(text) : cause);
     }
 
     /** Records a failure without logging it. Returns false if the broker has already failed or closed. */
@@ -176,7 +199,7 @@ final class BrokerMonitor implements ConductorObserver {
 
     synchronized void closed(String reason) {
         stopping();
-        BrokerState last = state;
+        BrokerState last = state();
         publish(new BrokerState(Status.CLOSED, last.cause().isPresent() ? last.reason() : reason, last.cause()));
     }
 
@@ -197,7 +220,9 @@ final class BrokerMonitor implements ConductorObserver {
     public synchronized void notLeading(PartitionId id) {
         PartitionLeadership lost = leaderships.remove(id);
         if (lost != null && state.isRunning()) {
-            listeners.forEach(listener -> listener.lost(lost));
+            for (int i = 0; i < listeners.size(); i++) {
+                listeners.get(i).lost(lost);
+            }
         }
     }
 
@@ -211,12 +236,17 @@ final class BrokerMonitor implements ConductorObserver {
 
     private void publishGained(PartitionLeadership gained) {
         if (state.isRunning()) {
-            listeners.forEach(listener -> listener.gained(gained));
+            for (int i = 0; i < listeners.size(); i++) {
+                listeners.get(i).gained(gained);
+            }
         }
     }
 
+    /** Cannot run out of memory, so no listener misses a change. */
     private void publish(BrokerState next) {
         state = next;
-        listeners.forEach(listener -> listener.changed(next));
+        for (int i = 0; i < listeners.size(); i++) {
+            listeners.get(i).changed(next);
+        }
     }
 }

@@ -22,10 +22,13 @@ final class EmbeddedClients {
     private final int port;
     private final List<LaneProxy> proxies;
     private final TransportFactory brokerNetwork;
+    private final Runnable requireCluster;
     private final List<TidemarkClient> clients = new ArrayList<>();
     private boolean closed;
 
-    EmbeddedClients(BrokerConfig broker, int port, List<LaneAgent> lanes, BrokerSecurity security) {
+    EmbeddedClients(
+            BrokerConfig broker, int port, List<LaneAgent> lanes, BrokerSecurity security, Runnable requireCluster) {
+        this.requireCluster = requireCluster;
         this.broker = broker;
         this.port = port;
         this.proxies = lanes.stream().map(LaneAgent::proxy).toList();
@@ -42,12 +45,13 @@ final class EmbeddedClients {
             throw new IllegalStateException(
                     "cannot open a client, the broker is closed: brokerId=" + broker.brokerId());
         }
+        requireCluster.run();
         clients.removeIf(TidemarkClient::hasStopped);
         TransportFactory network = principal == null && config.security().equals(SecurityConfig.none())
                 ? brokerNetwork
                 : LoginTransport.ofClient(config.security(), SystemDependencies.nanoClock());
-        TransportFactory transports =
-                name -> new LocalTransport(network.open(name), broker.advertisedHost(), port, proxies, principal);
+        TransportFactory transports = name -> new LocalTransport(
+                network.open(name), broker.advertisedHost(), port, proxies, principal, requireCluster);
         TidemarkClient client =
                 TidemarkClient.embedded(broker.advertisedHost(), port, withIdleYield(config), transports);
         clients.add(client);

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.log.thread.Runner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,7 +9,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
 
@@ -23,16 +23,18 @@ final class HostInvoker {
     private final Thread owner = Thread.currentThread();
     private final int brokerId;
     private final NanoClock nanoClock;
+    private final HeapReserve heap;
     private final List<Hosted> agents = new ArrayList<>();
 
-    HostInvoker(int brokerId, NanoClock nanoClock) {
+    HostInvoker(int brokerId, NanoClock nanoClock, HeapReserve heap) {
+        this.heap = heap;
         this.brokerId = brokerId;
         this.nanoClock = nanoClock;
     }
 
     /** Starts a non-blocking agent, which then runs in every {@link #invoke}. */
-    RunningAgent start(Agent agent, Consumer<Throwable> onError) {
-        Hosted hosted = new Hosted(agent, onError);
+    RunningAgent start(String name, Agent agent, AgentErrors errors) {
+        Hosted hosted = new Hosted(new Runner(name), agent, errors);
         agents.add(hosted);
         hosted.start();
         return hosted;
@@ -44,7 +46,7 @@ final class HostInvoker {
         boolean isInterrupted = Thread.interrupted();
         try {
             int work = 0;
-            for (int i = 0; i < agents.size(); i++) {
+            for (int i = 0; i < agents.size() && heap.hasRoom(); i++) {
                 work += agents.get(i).work();
             }
             return work;
@@ -87,19 +89,21 @@ final class HostInvoker {
      */
     private static final class Hosted implements RunningAgent {
         private final Agent agent;
-        private final Consumer<Throwable> onError;
+        private final Runner runner;
+        private final AgentErrors errors;
         private boolean hasEnded;
 
-        private Hosted(Agent agent, Consumer<Throwable> onError) {
+        private Hosted(Runner runner, Agent agent, AgentErrors errors) {
+            this.runner = runner;
             this.agent = agent;
-            this.onError = onError;
+            this.errors = errors;
         }
 
         private void start() {
             try {
                 agent.onStart();
             } catch (Throwable thrown) {
-                onError.accept(thrown);
+                handle(thrown);
                 stop(Duration.ZERO);
             }
         }
@@ -109,10 +113,21 @@ final class HostInvoker {
                 return 0;
             }
             try {
+                runner.step();
                 return agent.doWork();
             } catch (Throwable thrown) {
-                onError.accept(thrown);
+                errors.record(thrown);
+                handle(thrown);
                 return 0;
+            }
+        }
+
+        /** Does not wait for memory, because this may be the thread that frees it. The conductor completes the work. */
+        private void handle(Throwable thrown) {
+            try {
+                errors.handle(thrown);
+            } catch (Throwable second) {
+                errors.record(thrown);
             }
         }
 
@@ -130,7 +145,8 @@ final class HostInvoker {
             try {
                 agent.onClose();
             } catch (Throwable thrown) {
-                onError.accept(thrown);
+                errors.record(thrown);
+                handle(thrown);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.log.thread.Runner;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delivers events to one {@link BrokerListener} through a bounded queue. When the queue is full, further events are
- * dropped until the thread has replaced the queue's content with a snapshot. Ends after CLOSED or {@link #cancel}.
+ * dropped until the thread has replaced the queue's content with a snapshot. The same happens if there is no memory for
+ * an event, or its delivery fails before the listener is called. Ends after CLOSED or {@link #cancel}.
  */
 final class ListenerThread {
     static final int CAPACITY = 4096;
@@ -22,6 +24,7 @@ final class ListenerThread {
 
     private final BrokerListener listener;
     private final Consumer<ListenerThread> requestSnapshot;
+    private final Runner runner;
     private final Thread thread;
     private volatile boolean isDone;
 
@@ -40,7 +43,8 @@ final class ListenerThread {
     ListenerThread(String name, BrokerListener listener, Consumer<ListenerThread> requestSnapshot) {
         this.listener = listener;
         this.requestSnapshot = requestSnapshot;
-        this.thread = SystemDependencies.newThread(name, this::run);
+        this.runner = new Runner(name);
+        this.thread = runner.newThread(this::run);
     }
 
     void start() {
@@ -66,7 +70,7 @@ final class ListenerThread {
         if (caughtUp == null) {
             caughtUp = new CompletableFuture<>();
         }
-        if (isDone || (isWaiting && deliveries.isEmpty())) {
+        if (isDone || (isWaiting && deliveries.isEmpty() && !hasOverflowed)) {
             caughtUp.complete(null);
         }
         return caughtUp;
@@ -78,15 +82,27 @@ final class ListenerThread {
     }
 
     void changed(BrokerState state) {
-        offer(() -> deliverState(state));
+        try {
+            offer(() -> deliverState(state));
+        } catch (RuntimeException | Error noMemory) {
+            missed();
+        }
     }
 
     void gained(PartitionLeadership leadership) {
-        offer(() -> deliverGained(leadership));
+        try {
+            offer(() -> deliverGained(leadership));
+        } catch (RuntimeException | Error noMemory) {
+            missed();
+        }
     }
 
     void lost(PartitionLeadership leadership) {
-        offer(() -> deliverLost(leadership));
+        try {
+            offer(() -> deliverLost(leadership));
+        } catch (RuntimeException | Error noMemory) {
+            missed();
+        }
     }
 
     /** Replaces the queued events with the difference between a snapshot and what the listener has received. */
@@ -113,15 +129,25 @@ final class ListenerThread {
     private void run() {
         while (!isDone) {
             try {
-                take().run();
+                Runnable delivery = take();
+                runner.step();
+                delivery.run();
             } catch (InterruptedException ignored) {
                 // Only CLOSED or the removal of the listener ends the delivery.
+            } catch (RuntimeException | Error thrown) {
+                missed();
+                Runner.pause();
             }
         }
     }
 
+    private synchronized void missed() {
+        hasOverflowed = true;
+        notifyAll();
+    }
+
     private synchronized Runnable take() throws InterruptedException {
-        while (deliveries.isEmpty() && !isDone) {
+        while (deliveries.isEmpty() && !hasOverflowed && !isDone) {
             if (caughtUp != null) {
                 caughtUp.complete(null);
             }
@@ -139,17 +165,25 @@ final class ListenerThread {
     }
 
     private void catchUp() {
-        LOG.warn(
-                "a broker listener is {} events behind and skips to the present: thread={}",
-                CAPACITY,
-                thread.getName());
+        int behind = queued();
         requestSnapshot.accept(this);
+        if (behind == CAPACITY) {
+            LOG.warn(
+                    "a broker listener is {} events behind and skips to the present: thread={}",
+                    CAPACITY,
+                    thread.getName());
+        }
+    }
+
+    private synchronized int queued() {
+        return deliveries.size();
     }
 
     private void deliverState(BrokerState state) {
         if (!state.equals(seenState)) {
+            Consumer<BrokerState> callback = listener::onStateChanged;
             seenState = state;
-            call(listener::onStateChanged, state);
+            call(callback, state);
         }
         if (state.status() == BrokerState.Status.CLOSED) {
             cancel();
@@ -157,14 +191,16 @@ final class ListenerThread {
     }
 
     private void deliverGained(PartitionLeadership leadership) {
+        Consumer<PartitionLeadership> callback = listener::onLeadershipGained;
         if (seenLeaderships.add(leadership)) {
-            call(listener::onLeadershipGained, leadership);
+            call(callback, leadership);
         }
     }
 
     private void deliverLost(PartitionLeadership leadership) {
+        Consumer<PartitionLeadership> callback = listener::onLeadershipLost;
         seenLeaderships.remove(leadership);
-        call(listener::onLeadershipLost, leadership);
+        call(callback, leadership);
     }
 
     private <T> void call(Consumer<T> callback, T event) {

@@ -2,61 +2,75 @@ package io.tidemark.broker;
 
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.fetch.LoadScheduler;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.log.thread.Workers;
 import java.time.Duration;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.agrona.concurrent.NanoClock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The threads that wait for the disk on behalf of the lanes' reads. They exist only while in use. Thread-safe. */
 final class LoaderThreads implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(LoaderThreads.class);
-    private static final long IDLE_SECONDS = 10;
+    private static final Duration IDLE_TIME = Duration.ofSeconds(10);
 
     private final String name;
-    private final ThreadPoolExecutor pool;
-    private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger started = new AtomicInteger();
+    private final NanoClock clock;
+    private final Runner runner;
+    private final Workers pool;
+    private final int count;
 
-    LoaderThreads(String name, int lanes) {
+    LoaderThreads(String name, int lanes, NanoClock clock, AgentErrors errors) {
         this.name = name;
-        int count = lanes * LoadScheduler.RUNNING_MAX;
+        this.clock = clock;
+        runner = new Runner(name);
+        count = lanes * LoadScheduler.RUNNING_MAX;
         // The lanes' schedulers bound the queue.
-        pool = new ThreadPoolExecutor(
-                count, count, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), this::newThread);
-        pool.allowCoreThreadTimeOut(true);
-    }
-
-    private Thread newThread(Runnable worker) {
-        Thread thread = SystemDependencies.newThread(name + "-" + started.getAndIncrement(), worker);
-        // The JVM may report a mapped-memory fault after its load. The lane then finds the page cold, or faults too.
-        thread.setUncaughtExceptionHandler((ended, cause) -> LOG.warn("Replacing thread {}", ended.getName(), cause));
-        threads.removeIf(old -> old.getState() == Thread.State.TERMINATED);
-        threads.add(thread);
-        return thread;
+        pool = new Workers(runner, count, IDLE_TIME, thrown -> {
+            // The JVM may report a mapped-memory fault after its load. The lane then finds the page cold, or faults
+            // too.
+            if (thrown instanceof InternalError || Runner.isOutOfMemory(thrown)) {
+                LOG.warn("A read from the disk has failed: thread={}", name, thrown);
+            } else {
+                errors.record(thrown);
+                errors.handle(thrown);
+            }
+        });
     }
 
     @Override
     public void execute(Runnable load) {
-        pool.execute(load);
+        pool.execute(() -> {
+            try {
+                runner.step();
+            } finally {
+                load.run();
+            }
+        });
     }
 
     /** Waits for the running loads, but no longer than the timeout. Call this after the lanes have stopped. */
     void stop(Duration timeout) {
-        pool.shutdown();
-        Uninterruptibly.await(timeout, pool::awaitTermination);
-        if (pool.isTerminated()) {
-            threads.forEach(thread -> Uninterruptibly.join(thread, timeout));
-        } else {
-            LOG.warn("A read still waits for the disk: threads={}-*, waited={}; check the disk", name, timeout);
+        pool.shutDown();
+        long deadlineNs = clock.nanoTime() + timeout.toNanos();
+        threads().forEach(thread -> Uninterruptibly.join(thread, Duration.ofNanos(deadlineNs - clock.nanoTime())));
+        if (isBusy()) {
+            LOG.warn("A read still waits for the disk: thread={}, waited={}; check the disk", name, timeout);
         }
+    }
+
+    private Stream<Thread> threads() {
+        return IntStream.range(0, count).mapToObj(pool::thread).filter(Objects::nonNull);
+    }
+
+    private boolean isBusy() {
+        return threads().anyMatch(Thread::isAlive);
     }
 
     /**
@@ -64,7 +78,7 @@ final class LoaderThreads implements Executor {
      * gets a thread of its own, and the caller can stop waiting for it.
      */
     CompletionStage<?> closeLogs(Runnable action) {
-        if (pool.isTerminated()) {
+        if (!isBusy()) {
             action.run();
             return CompletableFuture.completedStage(null);
         }

@@ -1,9 +1,11 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.security.internal.BrokerSecurity;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,11 +15,17 @@ final class SecurityReloader implements RunningAgent {
 
     private final BrokerSecurity security;
     private final Thread thread;
+    private final Runner runner;
+    private final Runnable reload;
+    private final Runnable warn = this::warn;
     private volatile boolean isStopped;
+    private @Nullable Throwable error;
 
     private SecurityReloader(String name, BrokerSecurity security) {
         this.security = security;
-        this.thread = SystemDependencies.newThread(name, this::run);
+        this.runner = new Runner(name);
+        this.thread = runner.newThread(this::run);
+        this.reload = security::reload;
     }
 
     static SecurityReloader start(String name, BrokerSecurity security) {
@@ -29,15 +37,20 @@ final class SecurityReloader implements RunningAgent {
     private void run() {
         while (!isStopped) {
             try {
-                security.reload();
+                runner.attempt(reload);
             } catch (RuntimeException | Error e) {
-                LOG.warn("could not reload the security files", e);
+                error = e;
+                runner.cleanUp(warn);
             }
             // Reloading may have consumed the wake-up, and an interrupt would end every later wait.
             if (!isStopped && !Thread.interrupted()) {
                 LockSupport.parkNanos(security.config().reloadInterval().toNanos());
             }
         }
+    }
+
+    private void warn() {
+        LOG.warn("could not reload the security files", error);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.pipeline.LaneLimits;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.security.internal.LoginSource;
@@ -15,10 +16,7 @@ import io.tidemark.transport.ReplyMemory;
 import io.tidemark.transport.RequestMemory;
 import io.tidemark.transport.TransportFactory;
 import java.security.SecureRandom;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
@@ -93,16 +91,8 @@ final class SystemDependencies {
                 new ConnectionWarnings(config.brokerId(), nanoClock()));
     }
 
-    /** Creates an unstarted daemon thread, so that an unclosed broker does not keep the JVM alive. */
+    /** Creates an unstarted daemon thread for one task, which handles its own errors. */
     static Thread newThread(String name, Runnable task) {
-        Thread thread = NettyTransport.newThread(name, task);
-        thread.setDaemon(true);
-        return thread;
-    }
-
-    /** Creates a pool of numbered threads, which the caller must shut down. */
-    static ExecutorService newThreads(String name, int count) {
-        AtomicInteger number = new AtomicInteger();
-        return Executors.newFixedThreadPool(count, task -> newThread(name + "-" + number.getAndIncrement(), task));
+        return new Runner(name).newThread(task);
     }
 }

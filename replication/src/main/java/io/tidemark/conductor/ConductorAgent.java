@@ -4,6 +4,7 @@ import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.Endpoint;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -36,6 +37,8 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final ConductorQueue queue;
     private final ConductorEventLogger log;
     private final ConductorWatchdog watchdog;
+    private final FirstFailure failure;
+    private final String laneFailure;
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final AtomicInteger forwarded = new AtomicInteger();
     private List<LaneAgent> lanes = List.of();
@@ -45,12 +48,16 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private @Nullable ControlPlane plane;
 
     private boolean isFailed;
+    private boolean isFailureLogged;
+    private boolean hasStoppedServing;
 
     public ConductorAgent(ConductorContext context) {
         this.context = context;
         this.state = ConductorState.create(context);
         this.queue = state.queue();
         this.log = state.log();
+        this.failure = context.observer().firstFailure();
+        this.laneFailure = "the lane has failed";
         this.watchdog = new ConductorWatchdog(queue::drains, context, state.lease(), log);
     }
 
@@ -124,6 +131,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     @Override
     public int doWork() {
+        stopIfFailed();
         ControlPlane current = plane();
         int count = current.poll();
         if (queue.hasOverflowed() && !isFailed) {
@@ -153,27 +161,49 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         log.flush();
     }
 
-    /** Fails the broker permanently. Called by the error handler on the agent's thread. */
+    /** Fails the broker permanently. Called by the error handler on the agent's thread, and can be repeated. */
     public void fail(String reason, @Nullable Throwable cause) {
-        context.observer().failed(reason, cause);
-        stopServing(reason, cause);
+        failure.record(reason, cause);
+        try {
+            context.observer().failed(reason, cause);
+        } finally {
+            stopIfFailed();
+        }
     }
 
-    /** Fails the broker from any thread. Notifies the observer directly, because the conductor may have stopped. */
+    /**
+     * Fails the broker from any thread, even if this call runs out of memory. Notifies the observer directly, because
+     * the conductor may have stopped.
+     */
     public void threadFailed(String reason, Throwable cause) {
+        failure.record(reason, cause);
         context.observer().failed(reason, cause);
-        queue.execute(() -> stopServing(reason, cause));
+        queue.execute(this::stopIfFailed);
     }
 
-    private void stopServing(String reason, @Nullable Throwable cause) {
-        if (isFailed) {
+    /** If this runs out of memory, the next cycle repeats it. */
+    private void stopIfFailed() {
+        if (!failure.isRecorded() || hasStoppedServing) {
             return;
         }
         isFailed = true;
+        hasStoppedServing = true;
+        state.lease().end();
         try {
-            if (!started.completeExceptionally(new IllegalStateException(reason, cause))) {
+            stopServing(failure.text(), failure.cause());
+        } catch (RuntimeException | Error thrown) {
+            hasStoppedServing = !Runner.isOutOfMemory(thrown);
+            throw thrown;
+        }
+    }
+
+    private void stopServing(String reason, @Nullable Throwable cause) {
+        try {
+            context.observer().failed(reason, cause);
+            if (!isFailureLogged && !started.completeExceptionally(new IllegalStateException(reason, cause))) {
                 log.brokerFailed(reason, cause);
             }
+            isFailureLogged = true;
         } finally {
             if (plane != null) {
                 plane.abort(reason);
@@ -233,7 +263,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     @Override
     public void laneFailed(Throwable cause) {
-        threadFailed("the lane has failed", cause);
+        threadFailed(laneFailure, cause);
     }
 
     /** Queues a command that is skipped if the broker has failed or deregistered by the time it runs. */

@@ -28,6 +28,11 @@ public interface ConductorObserver {
      */
     void failed(String reason, @Nullable Throwable cause);
 
+    /** Returns where the broker's failure is recorded. The conductor calls this once, and then polls the result. */
+    default FirstFailure firstFailure() {
+        return new FirstFailure();
+    }
+
     /** The broker is closing and leads nothing from now on. */
     void stopping();
 

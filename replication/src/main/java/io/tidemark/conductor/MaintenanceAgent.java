@@ -10,6 +10,7 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.ProducerMemory;
 import io.tidemark.partition.ProducerTable;
@@ -117,12 +118,16 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public int doWork() {
         int count = commands.drain(COMMANDS_PER_CYCLE);
-        if (count < COMMANDS_PER_CYCLE) {
-            count += replicaMetadata.writeNext();
-        }
         runningUpkeep = ++upkeeps;
         try {
-            return count + upkeep();
+            return count + (count < COMMANDS_PER_CYCLE ? replicaMetadata.writeNext() : 0) + upkeep();
+        } catch (RuntimeException | Error thrown) {
+            if (!Runner.isOutOfMemory(thrown)) {
+                throw thrown;
+            }
+            // Unlike a command, all of this is repeated in a later cycle.
+            Runner.pause();
+            return count;
         } finally {
             runningUpkeep = 0;
         }

@@ -47,7 +47,7 @@ final class ReplicaMetadataWriter {
             return 0;
         }
         TopicPartition partition = pending.keySet().iterator().next();
-        ReplicaMetadata metadata = Objects.requireNonNull(pending.remove(partition));
+        ReplicaMetadata metadata = Objects.requireNonNull(pending.get(partition));
         try {
             write(partition, metadata);
             failed.remove(partition);
@@ -60,6 +60,7 @@ final class ReplicaMetadataWriter {
             }
             failed.put(partition, metadata);
         }
+        pending.remove(partition);
         return 1;
     }
 

@@ -70,6 +70,7 @@ final class Lane {
     private final LaneFaults faults;
     private final FullLogs fullLogs;
     private final LaneRestart restart;
+    private final LaneFence fence;
     private final RequestFailures requestFailures;
     private final ForwardedRequests.Quota forwarded;
     private final LocalAcceptor<InboundConnection> localClients;
@@ -101,6 +102,7 @@ final class Lane {
         this.transport = transport;
         LaneConfig config = context.config();
         restart = new LaneRestart(faults, context.conductor());
+        fence = new LaneFence(context, () -> failEverything(ErrorCode.INTERNAL));
         requestFailures = new RequestFailures(config.brokerId());
         forwarded = new ForwardedRequests.Quota(context.handoff().lanes());
         localClients = new LocalAcceptor<>(this::accept, transport.unwrap().replyMemory());
@@ -243,7 +245,8 @@ final class Lane {
     }
 
     private int onTime() {
-        if (restart.isUnfinished() && fenceCause == null) {
+        if (fenceCause == null ? restart.isUnfinished() : fence.isUnfinished()) {
+            fence.resume();
             onBatchEnd();
             return 0;
         }
@@ -274,7 +277,7 @@ final class Lane {
 
     private long deadlineNs() {
         if (fenceCause != null) {
-            return Long.MAX_VALUE;
+            return fence.isUnfinished() ? freshNowNs() + RESET_RETRY_NS : Long.MAX_VALUE;
         }
         if (restart.isUnfinished()) {
             return freshNowNs() + RESET_RETRY_NS;
@@ -565,22 +568,16 @@ final class Lane {
     }
 
     private void fence(Throwable cause) {
-        if (fenceCause != null) {
-            return;
+        if (fenceCause == null) {
+            fenceCause = cause;
+            fence.begin(cause);
         }
-        fenceCause = cause;
-        LOG.error(
-                "Lane {} of broker {} failed and now rejects all requests; restart the broker",
-                context.config().lane(),
-                context.config().brokerId(),
-                cause);
-        failEverything(ErrorCode.INTERNAL);
-        context.conductor().laneFailed(cause);
     }
 
-    private void failEverything(ErrorCode code) {
+    /** Returns false if it ran out of memory. */
+    private boolean failEverything(ErrorCode code) {
         faults.clear();
-        LaneCleanup.run(
+        return LaneCleanup.run(
                 context.config(),
                 () -> completion.failAll(code),
                 () -> consumes.failAll(code),

@@ -139,17 +139,28 @@ public final class LaneAgent implements Agent {
     @Override
     public void onClose() {
         if (closed.compareAndSet(false, true)) {
-            ring.stop();
             Lane current = lane;
             lane = null;
             loads = null;
-            if (current != null) {
-                current.close();
+            try {
+                release(current);
+            } catch (OutOfMemoryError e) {
+                // Lets the runner repeat the call.
+                lane = current;
+                closed.set(false);
+                throw e;
             }
-            context.counters().metrics().onClosed();
-            waker.detach();
-            address.completeExceptionally(new IllegalStateException("the lane is closed"));
         }
+    }
+
+    private void release(@Nullable Lane current) {
+        ring.stop();
+        if (current != null) {
+            current.close();
+        }
+        context.counters().metrics().onClosed();
+        waker.detach();
+        address.completeExceptionally(new IllegalStateException("the lane is closed"));
     }
 
     @Override

@@ -9,13 +9,18 @@ final class LaneCleanup {
 
     private LaneCleanup() {}
 
-    static void run(LaneConfig config, Runnable... steps) {
+    /** Returns false if a step ran out of memory. */
+    static boolean run(LaneConfig config, Runnable... steps) {
+        boolean hadMemory = true;
         for (Runnable step : steps) {
             try {
                 step.run();
+            } catch (OutOfMemoryError e) {
+                hadMemory = false;
             } catch (RuntimeException | Error e) {
                 LOG.warn("Cleanup failed while stopping lane {} of broker {}", config.lane(), config.brokerId(), e);
             }
         }
+        return hadMemory;
     }
 }

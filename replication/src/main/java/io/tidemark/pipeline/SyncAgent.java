@@ -2,8 +2,9 @@ package io.tidemark.pipeline;
 
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.internal.LatencyRecorder;
-import java.util.ArrayDeque;
+import java.util.LinkedList;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.Agent;
@@ -31,12 +32,14 @@ public final class SyncAgent implements Agent {
     private final NanoClock clock;
     private final LatencyRecorder latency = new LatencyRecorder();
     private final OneToOneConcurrentArrayQueue<LanePartition> queue = new OneToOneConcurrentArrayQueue<>(QUEUE_MAX);
-    /** Requests that found no free file descriptor. */
-    private final Queue<LanePartition> deferred = new ArrayDeque<>();
+    /** Requests that found no free file descriptor. An ArrayDeque would lose them if it could not grow. */
+    @SuppressWarnings("JdkObsolete")
+    private final Queue<LanePartition> deferred = new LinkedList<>();
 
     private final AtomicLong requests = new AtomicLong();
     private final AtomicLong replies = new AtomicLong();
     private volatile Runnable wakeUp = () -> {};
+    private @Nullable LanePartition unfinished;
     private @Nullable LanePartition completed;
     private @Nullable Throwable failure;
 
@@ -86,8 +89,21 @@ public final class SyncAgent implements Agent {
 
     @Override
     public int doWork() {
+        try {
+            return fsyncQueued();
+        } catch (OutOfMemoryError shortage) {
+            // An fsync can be repeated unless it has failed, and then the log reports that.
+            Runner.pause();
+            return 0;
+        }
+    }
+
+    private int fsyncQueued() {
         int work = 0;
         // Retries do not count as work, so that the thread idles between them.
+        if (unfinished != null) {
+            fsync(unfinished);
+        }
         for (int left = deferred.size(); left > 0 && publishResult(); left--) {
             fsync(deferred.remove());
         }
@@ -103,6 +119,7 @@ public final class SyncAgent implements Agent {
     }
 
     private void fsync(LanePartition partition) {
+        unfinished = partition;
         failure = null;
         try {
             boolean isDirty = partition.log.flushedOffset() < partition.log.logEndOffset();
@@ -114,12 +131,14 @@ public final class SyncAgent implements Agent {
         } catch (StorageException | IllegalStateException | InternalError e) {
             if (NoDescriptorException.explains(e) && !partition.log.isFailed()) {
                 deferred.add(partition);
+                unfinished = null;
                 return;
             }
             // The log failed, was closed, or hit a mapped-memory fault, so nothing may be acknowledged.
             failure = e;
         }
         completed = partition;
+        unfinished = null;
     }
 
     /** Returns false if the lane's ring is full. */

@@ -1,14 +1,17 @@
 package io.tidemark.transport;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.log.thread.Workers;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the public-key operations of TLS handshakes off the transport's thread. Accepted connections share one thread,
@@ -18,37 +21,26 @@ import java.util.function.Supplier;
 final class HandshakeThreads {
     static final int PASSWORD_CHECKS_MAX = 1024;
 
-    private static final long IDLE_SECONDS = 5;
+    private static final Duration IDLE_TIME = Duration.ofSeconds(5);
 
-    private final ThreadPoolExecutor inbound;
-    private final ThreadPoolExecutor outbound;
-    private final ThreadPoolExecutor logins;
+    private final Pool inbound;
+    private final Pool outbound;
+    private final Pool logins;
 
     HandshakeThreads(String name) {
-        inbound = newPool(name + "-tls-accept", Integer.MAX_VALUE);
-        outbound = newPool(name + "-tls-connect", Integer.MAX_VALUE);
-        logins = newPool(name + "-login", PASSWORD_CHECKS_MAX);
-    }
-
-    private static ThreadPoolExecutor newPool(String name, int tasksMax) {
-        final ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(tasksMax), task -> {
-                    final Thread thread = NettyTransport.newThread(name, task);
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
+        inbound = new Pool(name + "-tls-accept", Integer.MAX_VALUE);
+        outbound = new Pool(name + "-tls-connect", Integer.MAX_VALUE);
+        logins = new Pool(name + "-login", PASSWORD_CHECKS_MAX);
     }
 
     Executor executor(Channel channel) {
-        return executor(channel.parent() == null ? outbound : inbound, channel);
+        return (channel.parent() == null ? outbound : inbound).executor(channel);
     }
 
     /** Implements {@link RawConnection#checkPassword}. */
     <T> void checkPassword(Connection connection, Channel channel, Supplier<T> check, Consumer<T> then) {
         try {
-            final CompletableFuture<T> unused = CompletableFuture.supplyAsync(check, executor(logins, channel))
+            final CompletableFuture<T> unused = CompletableFuture.supplyAsync(check, logins.executor(channel))
                     .whenCompleteAsync(
                             (result, failure) -> {
                                 if (failure == null) {
@@ -62,40 +54,65 @@ final class HandshakeThreads {
                             channel.eventLoop());
         } catch (RejectedExecutionException e) {
             // Clients connect again after a close, whereas they treat a rejected login as final.
-            connection.report(
-                    ConnectionProblem.TOO_MANY_LOGINS,
-                    ", waiting=" + logins.getQueue().size());
+            connection.report(ConnectionProblem.TOO_MANY_LOGINS, ", waiting=" + logins.waiting.get());
             connection.close();
         }
     }
 
-    private static Executor executor(Executor pool, Channel channel) {
-        return task -> {
-            try {
-                pool.execute(() -> run(task, channel));
-            } catch (OutOfMemoryError threadLimit) {
-                throw new RejectedExecutionException("cannot start a thread for the handshake", threadLimit);
-            }
-        };
+    void close() {
+        inbound.workers.shutDown();
+        outbound.workers.shutDown();
+        logins.workers.shutDown();
     }
 
-    /** Skips closed channels, so that the limit on pending handshakes also bounds the queued work. */
-    private static void run(Runnable task, Channel channel) {
-        try {
+    /** One thread and its queue. A task that throws closes its channel, and the peer connects again. */
+    private static final class Pool {
+        private final Runner runner;
+        private final Workers workers;
+        private final int waitingMax;
+        private final AtomicInteger waiting = new AtomicInteger();
+
+        /** The channel of the running task. Only the pool's thread. */
+        private @Nullable Channel current;
+
+        Pool(String name, int waitingMax) {
+            this.runner = NettyTransport.runner(name);
+            this.workers = new Workers(runner, 1, IDLE_TIME, thrown -> closeCurrent());
+            this.waitingMax = waitingMax;
+        }
+
+        /** For the transport's thread. */
+        Executor executor(Channel channel) {
+            return task -> {
+                if (waiting.get() >= waitingMax) {
+                    throw new RejectedExecutionException("too many tasks are waiting");
+                }
+                waiting.incrementAndGet();
+                try {
+                    workers.execute(() -> run(task, channel));
+                } catch (OutOfMemoryError threadLimit) {
+                    waiting.decrementAndGet();
+                    throw new RejectedExecutionException("cannot start a thread for the handshake", threadLimit);
+                }
+            };
+        }
+
+        /** Skips closed channels, so that the limit on pending handshakes also bounds the queued work. */
+        private void run(Runnable task, Channel channel) {
+            waiting.decrementAndGet();
+            current = channel;
+            runner.step();
             if (channel.isOpen()) {
                 task.run();
             }
-        } catch (RejectedExecutionException e) {
-            // The transport may have closed before the task could report back.
-            if (channel.isOpen()) {
-                throw e;
-            }
+            current = null;
         }
-    }
 
-    void close() {
-        inbound.shutdown();
-        outbound.shutdown();
-        logins.shutdown();
+        private void closeCurrent() {
+            if (current != null && current.isOpen()) {
+                final ChannelFuture unused = current.close();
+            }
+            current = null;
+        }
     }
 }

@@ -2,13 +2,16 @@ package io.tidemark.transport;
 
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Promise;
+import io.tidemark.log.thread.Runner;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves host names without blocking the transport's thread, which owns this object. Each name has at most one lookup
@@ -48,21 +51,40 @@ final class HostResolver {
     }
 
     private void start(String host) {
-        final Thread thread = NettyTransport.newThread(threadName, () -> lookUp(host));
-        thread.setDaemon(true);
+        final Attempt attempt = new Attempt(host);
         try {
-            thread.start();
+            attempt.runner.newThread(attempt::lookUp, attempt::deliver).start();
         } catch (OutOfMemoryError threadLimit) {
             fail(host, threadLimit);
         }
     }
 
-    private void lookUp(String host) {
-        try {
-            final InetAddress address = lookup.byName(host);
-            owner.execute(() -> takeWaiting(host).forEach(result -> result.trySuccess(address)));
-        } catch (UnknownHostException | RuntimeException | Error e) {
-            fail(host, e);
+    /** Its result must arrive, because no other lookup of the name starts before that. */
+    private final class Attempt {
+        private final Runner runner = new Runner(threadName);
+        private final String host;
+        private @Nullable InetAddress address;
+
+        Attempt(String host) {
+            this.host = host;
+        }
+
+        void lookUp() {
+            try {
+                runner.step();
+                address = lookup.byName(host);
+            } catch (UnknownHostException e) {
+                runner.fail(e);
+            }
+        }
+
+        void deliver() {
+            final InetAddress found = address;
+            if (found == null) {
+                fail(host, Objects.requireNonNull(runner.failure()));
+            } else {
+                owner.execute(() -> takeWaiting(host).forEach(result -> result.trySuccess(found)));
+            }
         }
     }
 

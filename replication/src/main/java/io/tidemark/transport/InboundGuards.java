@@ -1,7 +1,6 @@
 package io.tidemark.transport;
 
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.LinkedHashSet;
@@ -99,16 +98,10 @@ final class InboundGuards {
     }
 
     /** Returns a listener's handler that reports a failed accept and pauses accepting. */
-    ChannelInboundHandlerAdapter acceptBackoff() {
-        return new ChannelInboundHandlerAdapter() {
-            @Override
-            @SuppressWarnings("deprecation") // Deprecated for outbound handlers only.
-            public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-                context.channel().config().setAutoRead(false);
-                final Future<?> unused = loop.schedule(
-                        () -> context.channel().config().setAutoRead(true), ACCEPT_BACKOFF_MS, TimeUnit.MILLISECONDS);
-                limits.problems().onProblem(ConnectionProblem.ACCEPT_FAILED, "cause=" + failure.getMessage());
-            }
-        };
+    ChannelHandler acceptBackoff() {
+        return ListeningSockets.backoff(
+                ACCEPT_BACKOFF_MS,
+                failure ->
+                        limits.problems().onProblem(ConnectionProblem.ACCEPT_FAILED, "cause=" + failure.getMessage()));
     }
 }

@@ -18,12 +18,12 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.internal.PlatformDependent;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.security.internal.TlsEngines;
 import io.tidemark.wire.FrameDescriptor;
 import java.net.InetAddress;
@@ -53,6 +53,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NettyTransport implements Transport {
     private static final int BACKLOG = 1024;
+
+    /** Running a task is enough to wake the loop. */
+    @SuppressWarnings("UnnecessaryLambda") // A method reference would allocate at its first use.
+    private static final Runnable AWAKE = () -> {};
+
     private static final WriteBufferWaterMark WATER_MARKS = new WriteBufferWaterMark(512 * 1024, 2 * 1024 * 1024);
 
     /** Raw replies are written piece by piece, so a peer that does not read holds little direct memory. */
@@ -78,6 +83,7 @@ public final class NettyTransport implements Transport {
     private long nextConnectionId = 1;
     private boolean running;
     private boolean closed;
+    private boolean isReleased;
     private @Nullable Throwable failure;
 
     /** Opens a transport for the calling thread, without limits on accepted connections. */
@@ -121,6 +127,11 @@ public final class NettyTransport implements Transport {
      */
     public static Thread newThread(String name, Runnable task) {
         return new FastThreadLocalThread(task, name);
+    }
+
+    /** Creates a runner for a transport's owner. Netty recycles objects only on its threads. */
+    public static Runner runner(String name) {
+        return new Runner(name, FastThreadLocalThread::new);
     }
 
     public static TransportFactory factory() {
@@ -168,7 +179,12 @@ public final class NettyTransport implements Transport {
         // The read-modify-write is a full fence: what the caller published before is visible to an owner that clears
         // the flag later, so a wake-up that finds the flag set may be left out.
         if (!wakeRequested.getAndSet(true)) {
-            execute(NettyTransport::awake);
+            try {
+                execute(AWAKE);
+            } catch (OutOfMemoryError e) {
+                // The caller has published its event and cannot take it back, so this must not throw.
+                loop.wakeup();
+            }
         }
     }
 
@@ -184,10 +200,6 @@ public final class NettyTransport implements Transport {
                 }
             }
         }
-    }
-
-    private static void awake() {
-        // Running this task is enough to wake the loop.
     }
 
     private int run(long waitNs) {
@@ -255,7 +267,7 @@ public final class NettyTransport implements Transport {
         }
         final ChannelFuture bound = new ServerBootstrap()
                 .group(loop)
-                .channelFactory(() -> epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel())
+                .channelFactory(() -> epoll ? new EpollServerSocketChannel() : ListeningSockets.newNioChannel())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -524,17 +536,28 @@ public final class NettyTransport implements Transport {
     @Override
     public void close() {
         checkOwner();
-        if (closed) {
+        if (isReleased) {
             return;
         }
         checkNotRunning();
         closed = true;
+        isReleased = true;
+        try {
+            release();
+        } catch (OutOfMemoryError e) {
+            // Lets the owner repeat the call.
+            isReleased = false;
+            throw e;
+        }
+    }
+
+    private void release() {
         for (Channel listener : listeners) {
             final ChannelFuture unused = listener.close();
         }
         List.copyOf(connections).forEach(NettyConnection::close);
         try {
-            while (!connections.isEmpty() || !deferred.isEmpty()) {
+            while (!loop.isTerminated() && (!connections.isEmpty() || !deferred.isEmpty())) {
                 loop.runNow();
                 runDeferredToTheLast();
             }

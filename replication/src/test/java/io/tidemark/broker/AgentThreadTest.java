@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.conductor.FirstFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,6 +20,7 @@ class AgentThreadTest {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final CountDownLatch cycles = new CountDownLatch(3);
     private final CountDownLatch closed = new CountDownLatch(1);
+    private final FirstFailure failure = new FirstFailure();
     private final AgentThread thread = AgentThread.start(
             "agent",
             new Agent() {
@@ -43,12 +45,13 @@ class AgentThreadTest {
                 }
             },
             YieldingIdleStrategy.INSTANCE,
-            thrown -> {
+            () -> true,
+            new AgentErrors(failure, "the agent has failed", (reason, thrown) -> {
                 events.add(String.valueOf(thrown.getMessage()));
                 if (thrown instanceof IllegalStateException) {
                     throw new IllegalArgumentException("the handler fails as well");
                 }
-            });
+            }));
 
     // An Error is reported; a requested stop is not.
     @Test
@@ -57,6 +60,7 @@ class AgentThreadTest {
         thread.stop(TIMEOUT);
         assertTrue(thread.hasEnded());
         assertEquals(List.of("injected", "closed"), events);
+        assertEquals("the agent has failed: java.lang.OutOfMemoryError: injected", failure.text());
     }
 
     // The agent is busy all the time; it ends nevertheless, and is closed although the handler throws.
@@ -74,6 +78,6 @@ class AgentThreadTest {
                         "a broker thread was interrupted externally: thread=agent",
                         "the handler fails as well",
                         "closed"),
-                events);
+                events.stream().distinct().toList());
     }
 }

@@ -74,6 +74,20 @@ class BrokerMonitorTest {
     }
 
     @Test
+    void shouldShowAFailureThatItsThreadCouldOnlyRecord() {
+        Error error = new OutOfMemoryError("full");
+        monitor.registered(1);
+        monitor.started();
+        monitor.leading(FIRST, "t", 0);
+        monitor.addListener(listener);
+
+        monitor.firstFailure().record("the lane has failed", error);
+
+        assertSame(error, monitor.state().cause().orElseThrow());
+        listener.expect("RUNNING", "+t-0@0", "-t-0@0", "FAILED");
+    }
+
+    @Test
     void shouldDeliverNothingAfterRemovalAndOnlyClosedAfterTheClose() {
         monitor.addListener(listener);
         listener.expect("STARTING");

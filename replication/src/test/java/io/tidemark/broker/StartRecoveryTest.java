@@ -114,7 +114,7 @@ class StartRecoveryTest {
                     .filter(line -> line.getFormattedMessage().equals(failure))
                     .map(ILoggingEvent::getThreadName)
                     .collect(Collectors.toSet());
-            assertTrue(threads.iterator().next().startsWith("tidemark-1-recovery-"), threads.toString());
+            assertTrue(threads.iterator().next().startsWith("tidemark-1-recovery"), threads.toString());
             try (var consumer = client.consumer()) {
                 consumer.assign(
                         "orders",

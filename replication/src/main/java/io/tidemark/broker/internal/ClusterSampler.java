@@ -5,8 +5,8 @@ import io.tidemark.client.Client;
 import io.tidemark.client.internal.ClusterReader;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.log.thread.Runner;
 import java.time.Duration;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.agrona.concurrent.EpochClock;
@@ -39,12 +39,13 @@ public final class ClusterSampler {
     private final long groupsBytesMax;
     private final Supplier<ClusterImage> image;
     private final Supplier<Client> clients;
-    private final ThreadFactory threads;
+    private final String threadName;
     private final NanoClock clock;
     private final EpochClock wallClock;
 
     private volatile ClusterSample ofCluster = ClusterSample.NONE;
     private volatile ClusterSample ofOwnGroups = ClusterSample.NONE;
+    private volatile boolean isFailing;
     private @Nullable Thread thread;
     private long clusterWantedUntilNs;
     private long ownGroupsWantedUntilNs;
@@ -55,14 +56,13 @@ public final class ClusterSampler {
             BrokerConfig config,
             Supplier<ClusterImage> image,
             Supplier<Client> clients,
-            ThreadFactory threads,
             NanoClock clock,
             EpochClock wallClock) {
         this.brokerId = config.brokerId();
         this.groupsBytesMax = config.groupMemoryBytes() / 2;
         this.image = image;
         this.clients = clients;
-        this.threads = threads;
+        this.threadName = BrokerAgents.threadName(config, "sampler");
         this.clock = clock;
         this.wallClock = wallClock;
         clusterWantedUntilNs = clock.nanoTime();
@@ -87,30 +87,27 @@ public final class ClusterSampler {
         wasRequested = true;
         notifyAll();
         if (thread == null && !isClosed) {
-            Thread created = threads.newThread(this::run);
+            Runner runner = new Runner(threadName);
+            Thread created = runner.newThread(() -> run(runner), () -> onEnded(runner.failure()));
             created.start();
             thread = created;
         }
     }
 
-    private void run() {
+    private void run(Runner runner) {
         try {
             Client client = clients.get();
             try {
                 do {
+                    runner.step();
                     sample(ClusterReader.of(client));
+                    isFailing = false;
                 } while (pause(Math.min(PAUSE_EXTRA_MAX_NS, ofOwnGroups.heapBytes() * PAUSE_PER_BYTE_NS)));
             } finally {
                 client.close(Duration.ZERO);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (RuntimeException | Error e) {
-            if (!isClosed()) {
-                LOG.warn("broker {} cannot read group lag, and retries when it is next requested", brokerId, e);
-            }
-        } finally {
-            onEnded();
         }
     }
 
@@ -141,11 +138,19 @@ public final class ClusterSampler {
         return clusterWantedUntilNs - clock.nanoTime() > 0;
     }
 
+    private void onEnded(@Nullable Throwable failure) {
+        if (failure != null && !isFailing && !isClosed()) {
+            LOG.warn("broker {} cannot read group lag, and retries when it is next requested", brokerId, failure);
+            isFailing = true;
+        }
+        forgetThread();
+    }
+
     private synchronized boolean isClosed() {
         return isClosed;
     }
 
-    private synchronized void onEnded() {
+    private synchronized void forgetThread() {
         thread = null;
         ofCluster = ClusterSample.NONE;
         ofOwnGroups = ClusterSample.NONE;

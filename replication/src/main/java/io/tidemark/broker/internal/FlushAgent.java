@@ -35,7 +35,12 @@ public final class FlushAgent implements Agent, Executor {
         if (task == null) {
             return 0;
         }
-        task.run();
+        try {
+            task.run();
+        } catch (OutOfMemoryError shortage) {
+            // The logs that were not flushed are selected again.
+            return 0;
+        }
         return 1;
     }
 

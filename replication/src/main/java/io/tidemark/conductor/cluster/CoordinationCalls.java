@@ -4,7 +4,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the callbacks of asynchronous calls on the conductor's thread, with failures unwrapped. */
 public final class CoordinationCalls {
@@ -15,7 +17,31 @@ public final class CoordinationCalls {
     }
 
     public <T> void then(CompletionStage<T> stage, Consumer<? super T> onResult, Consumer<Throwable> onFailure) {
-        var unused = stage.whenComplete((result, failure) -> conductor.execute(() -> {
+        var unused = stage.whenComplete(new Callback<T>(onResult, onFailure));
+    }
+
+    /** Exists before the result does, because the stage would hide a failed allocation and the result would be lost. */
+    private final class Callback<T> implements BiConsumer<T, Throwable>, Runnable {
+        private final Consumer<? super T> onResult;
+        private final Consumer<Throwable> onFailure;
+        private @Nullable T result;
+        private @Nullable Throwable failure;
+
+        Callback(Consumer<? super T> onResult, Consumer<Throwable> onFailure) {
+            this.onResult = onResult;
+            this.onFailure = onFailure;
+        }
+
+        @Override
+        public void accept(@Nullable T value, @Nullable Throwable thrown) {
+            result = value;
+            failure = thrown;
+            conductor.execute(this);
+        }
+
+        @Override
+        @SuppressWarnings("NullAway") // The result is null only if the stage's type allows that.
+        public void run() {
             if (failure == null) {
                 onResult.accept(result);
             } else if (unwrap(failure) instanceof Error fatal && !(fatal instanceof InternalError)) {
@@ -24,7 +50,7 @@ public final class CoordinationCalls {
             } else {
                 onFailure.accept(unwrap(failure));
             }
-        }));
+        }
     }
 
     public static Throwable unwrap(Throwable failure) {

@@ -196,9 +196,9 @@ public final class BrokerSession {
         if (current == null || current == abandoned) {
             return false;
         }
-        abandoned = current;
         // If the close fails, the session expires, because it is no longer renewed.
         var unused = current.closeAsync();
+        abandoned = current;
         return true;
     }
 

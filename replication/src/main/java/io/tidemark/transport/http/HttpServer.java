@@ -8,8 +8,9 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.Future;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.transport.ListeningSockets;
 import io.tidemark.transport.TransportException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -24,8 +25,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Serves GET and HEAD on the thread that calls {@link #run}. The other methods are thread-safe. */
-public final class HttpServer implements Runnable {
+public final class HttpServer {
     private static final int SEND_BUFFER_BYTES = 256 * 1024;
+    private static final long ACCEPT_BACKOFF_MS = 1_000;
+
+    private static final long CYCLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final HttpAddress address;
     private final Duration timeout;
@@ -77,10 +81,10 @@ public final class HttpServer implements Runnable {
         }
     }
 
-    @Override
-    public void run() {
+    /** Serves until {@link #stop}, also after a lack of memory. Closes the port before it throws anything else. */
+    public void run(Runner runner) {
         try {
-            serve(new ManualIoEventLoop(Thread.currentThread(), NioIoHandler.newFactory()));
+            serve(new ManualIoEventLoop(Thread.currentThread(), NioIoHandler.newFactory()), runner);
         } catch (RuntimeException | Error e) {
             if (!bound.completeExceptionally(e)) {
                 throw e;
@@ -88,14 +92,17 @@ public final class HttpServer implements Runnable {
         }
     }
 
-    private void serve(ManualIoEventLoop loop) {
+    private void serve(ManualIoEventLoop loop, Runner runner) {
         running = loop;
         try {
-            bind(loop);
-            while (!isStopping && !bound.isCompletedExceptionally()) {
+            Runnable cycle = () -> {
                 // An interrupt from the host would make every select return at once.
                 Thread.interrupted();
-                loop.run(TimeUnit.MILLISECONDS.toNanos(500));
+                loop.run(CYCLE_NS);
+            };
+            bind(loop);
+            while (!isStopping && !bound.isCompletedExceptionally()) {
+                runner.attempt(cycle);
             }
         } finally {
             Future<?> unused = loop.shutdownGracefully(0, 0, TimeUnit.NANOSECONDS);
@@ -113,7 +120,8 @@ public final class HttpServer implements Runnable {
         }
         ChannelFuture result = new ServerBootstrap()
                 .group(loop)
-                .channelFactory(() -> new NioServerSocketChannel())
+                .channelFactory(ListeningSockets::newNioChannel)
+                .handler(ListeningSockets.backoff(ACCEPT_BACKOFF_MS, failure -> {}))
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false, true))
                 .childOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)

@@ -21,20 +21,27 @@ public final class LocalTransport implements Transport {
     private final @Nullable String principal;
     private final List<? extends LocalLane> lanes;
     private final List<ClientEnd> connections = new ArrayList<>();
+    private final Runnable check;
     private long count;
 
     /** Takes over a network transport. Host and port are those that the local broker advertises. */
     public LocalTransport(Transport network, String localHost, int localPort, List<? extends LocalLane> lanes) {
-        this(network, localHost, localPort, lanes, null);
+        this(network, localHost, localPort, lanes, null, () -> {});
     }
 
-    /** With a principal, in-process connections have its rights. Without one, they are trusted. */
+    /**
+     * With a principal, in-process connections have its rights. Without one, they are trusted.
+     *
+     * @param check runs in every poll, and throws if the client can never be served again
+     */
     public LocalTransport(
             Transport network,
             String localHost,
             int localPort,
             List<? extends LocalLane> lanes,
-            @Nullable Principal principal) {
+            @Nullable Principal principal,
+            Runnable check) {
+        this.check = check;
         this.principal = principal == null ? null : principal.name();
         this.network = network;
         this.localHost = localHost;
@@ -56,11 +63,13 @@ public final class LocalTransport implements Transport {
 
     @Override
     public int poll() {
+        check.run();
         return network.poll() + pollLocal();
     }
 
     @Override
     public int pollAfterPark() {
+        check.run();
         return network.pollAfterPark() + pollLocal();
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -42,7 +43,7 @@ class HttpServerTest {
 
     private void start(Duration timeout) {
         server = new HttpServer(HttpAddress.parse("127.0.0.1:0"), timeout, this::route, Runnable::run, failures::add);
-        thread = new Thread(server);
+        thread = new Thread(() -> server.run(new Runner("http")));
         thread.start();
         http = new RawHttp(server.awaitAddress());
     }

@@ -14,7 +14,9 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.Metric;
+import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.TransportException;
 import io.tidemark.transport.http.HttpAddress;
 import io.tidemark.transport.http.HttpReply;
@@ -28,10 +30,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +52,7 @@ public final class BrokerHttp {
     private final BrokerConfig config;
     private final Supplier<BrokerState> state;
     private final Supplier<List<EnsembleMember>> ensemble;
-    private final BiFunction<String, Runnable, Thread> threadFactory;
+    private final Consumer<Throwable> onFailure;
     private final HttpReply page = StatusPage.load();
     private final HttpAddress configured;
     private final HttpServer server;
@@ -58,18 +61,20 @@ public final class BrokerHttp {
     private volatile Map<String, SharedRenderer> renderers = Map.of();
     private volatile boolean isBrokerStopping;
 
-    /** Opens nothing until {@link #start}. */
+    /** Opens nothing until {@link #start}. {@code onFailure} receives the error that has closed the port. */
     public BrokerHttp(
             BrokerConfig config,
             Supplier<BrokerState> state,
             Supplier<List<EnsembleMember>> ensemble,
-            BiFunction<String, Runnable, Thread> threadFactory) {
+            Consumer<Throwable> onFailure) {
         this.config = config;
         this.state = state;
         this.ensemble = ensemble;
-        this.threadFactory = threadFactory;
+        this.onFailure = onFailure;
         configured = HttpAddress.parse(config.httpListen());
-        worker = Executors.newSingleThreadScheduledExecutor(task -> newThread("http-worker", task));
+        Runner workers = new Runner(BrokerAgents.threadName(config, "http-worker"));
+        // A full heap can end the thread while it waits. The next request starts another.
+        worker = Executors.newSingleThreadScheduledExecutor(task -> track(workers.newThread(task, () -> {})));
         server = new HttpServer(
                 configured,
                 CONNECTION_TIMEOUT,
@@ -78,17 +83,23 @@ public final class BrokerHttp {
                 failure -> LOG.warn("Cannot complete an HTTP reply", failure));
     }
 
-    private Thread newThread(String part, Runnable task) {
-        Thread thread = threadFactory.apply(BrokerAgents.threadName(config, part), task);
-        thread.setUncaughtExceptionHandler((ended, cause) ->
-                LOG.error("The HTTP server of broker {} has failed; restart the broker", config.brokerId(), cause));
+    private Thread track(Thread thread) {
+        threads.removeIf(old -> old.getState() == Thread.State.TERMINATED);
         threads.add(thread);
         return thread;
     }
 
+    private void report(@Nullable Throwable failure) {
+        if (failure != null) {
+            onFailure.accept(failure);
+        }
+    }
+
     /** Starts serving health checks. The caller must call {@link #close} even if this throws. */
     public void start() {
-        newThread("http", server).start();
+        Runner runner = NettyTransport.runner(BrokerAgents.threadName(config, "http"));
+        track(runner.newThread(() -> server.run(runner), () -> report(runner.failure())))
+                .start();
         InetSocketAddress bound;
         try {
             bound = server.awaitAddress();
@@ -118,8 +129,14 @@ public final class BrokerHttp {
         TopicSettings settings = new TopicSettings(local.config());
         long startTimeMs = wallClock.time();
         LeadershipHistory history = new LeadershipHistory();
-        var unused = worker.scheduleWithFixedDelay(
-                () -> history.update(image.get(), wallClock.time()), 0, HISTORY_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        Runnable updateHistory = () -> {
+            try {
+                history.update(image.get(), wallClock.time());
+            } catch (OutOfMemoryError shortage) {
+                // A task that throws would not run again.
+            }
+        };
+        var unused = worker.scheduleWithFixedDelay(updateHistory, 0, HISTORY_INTERVAL_MS, TimeUnit.MILLISECONDS);
         SharedRenderer metrics = new SharedRenderer(
                 worker,
                 clock,

@@ -11,6 +11,7 @@ import io.tidemark.broker.internal.ClusterSample;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.internal.Traffic;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
@@ -53,7 +54,7 @@ class StatusPageTest {
             path -> CompletableFuture.completedStage(path.equals("/api/cluster") ? cluster : page),
             Runnable::run,
             Throwable::printStackTrace);
-    private final Thread thread = new Thread(server);
+    private final Thread thread = new Thread(() -> server.run(new Runner("http")));
     private Chromium browser;
 
     private static HttpReply status(long highWatermark) {
