@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.image.Endpoint;
 import io.tidemark.transport.NettyTransport;
@@ -48,6 +49,7 @@ final class KafkaListener implements ProtocolListener {
     private @Nullable ReplacementDetector replacement;
     private boolean isServing;
     private boolean hasParked;
+    private boolean mustCloseAll;
 
     KafkaListener(Context context) {
         long budgetBytes = context.config().requestMemoryBytes();
@@ -104,8 +106,8 @@ final class KafkaListener implements ProtocolListener {
         if (network == null) {
             return 0;
         }
-        if (context.lanes().get(0).isClosed()) {
-            // Like the native port, so that a failed broker gives clients no stale metadata.
+        if (context.lanes().get(0).isClosed() || context.state().get().status() == BrokerState.Status.FAILED) {
+            // A Kafka client would keep asking this broker, whose metadata no longer changes.
             onClose();
             return 1;
         }
@@ -114,6 +116,9 @@ final class KafkaListener implements ProtocolListener {
             connections.forEach(KafkaConnection::wakeUp);
         }
         try {
+            if (mustCloseAll) {
+                closeAll();
+            }
             int work = hasParked ? network.pollAfterPark() : network.poll();
             hasParked = false;
             return work + timers.runDue() + advanceReady();
@@ -153,16 +158,25 @@ final class KafkaListener implements ProtocolListener {
      * a failed read of a mapped segment late.
      */
     private void onUnattributed(Error fault) {
+        mustCloseAll = true;
         try {
-            connections.forEach(KafkaConnection::close);
+            closeAll();
             LOG.warn(
                     "broker {} closes its Kafka connections, because {}",
                     context.config().brokerId(),
                     fault instanceof InternalError ? "a segment could not be read" : "it ran out of memory",
                     fault);
         } catch (OutOfMemoryError again) {
-            // A connection that stays open without its reply ends with its client's timeout.
+            // The next cycle closes the rest.
         }
+    }
+
+    private void closeAll() {
+        connections.forEach(KafkaConnection::close);
+        if (replacement != null) {
+            replacement.resume();
+        }
+        mustCloseAll = false;
     }
 
     @Override
@@ -175,6 +189,10 @@ final class KafkaListener implements ProtocolListener {
         try {
             connections.forEach(KafkaConnection::close);
             network.close();
+        } catch (OutOfMemoryError e) {
+            // Lets the runner repeat the call.
+            transport = network;
+            throw e;
         } finally {
             List.copyOf(connections).forEach(KafkaConnection::release);
             connector.close();

@@ -59,6 +59,13 @@ final class ReplacementDetector {
         timers.schedule(CHECK_INTERVAL_MS, nextCheck, this::check);
     }
 
+    /** Schedules the next check if a failed allocation has prevented that. */
+    void resume() {
+        if (nextCheck.isEmpty()) {
+            timers.schedule(CHECK_INTERVAL_MS, nextCheck, this::check);
+        }
+    }
+
     boolean isReplaced() {
         return isReplaced && isFenced();
     }
