@@ -36,6 +36,7 @@ final class ArchitectureTest {
                     "javax.net.ssl..",
                     "io.tidemark.coordination",
                     "io.tidemark.coordination.spi",
+                    "io.tidemark.coordination.thread",
                     "org.jspecify..",
                     "org.slf4j..");
 

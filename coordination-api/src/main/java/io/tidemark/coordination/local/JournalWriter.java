@@ -3,14 +3,14 @@ package io.tidemark.coordination.local;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.spi.BackgroundFailures;
-import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.thread.Runner;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +33,10 @@ final class JournalWriter implements AutoCloseable {
     private final Condition changed;
     private final Runnable onFailure;
     private final Runnable onRecovery;
+    private final Runner runner = new Runner("coordination-local-journal");
+    private final Runnable announce = this::announce;
     private final Thread thread;
-    private final Deque<Step> steps = new ArrayDeque<>();
+    private final Deque<Step> steps = new ConcurrentLinkedDeque<>();
     private List<Change> recorded = new ArrayList<>();
     private boolean closing;
     private boolean ended;
@@ -44,6 +46,11 @@ final class JournalWriter implements AutoCloseable {
     private long retryInNs = RETRY_NS;
     /** Written by the thread. */
     private volatile @Nullable Throwable failure;
+    /** What interrupted a change of the state on another thread, until this one has seen it. */
+    private volatile @Nullable Throwable aborted;
+
+    private @Nullable Throwable unreported;
+    private boolean mustEndSessions;
 
     /** The changes, resulting revision and deferred actions of one critical section. */
     private record Step(List<Change> changes, long revision, List<Runnable> after) {}
@@ -58,7 +65,7 @@ final class JournalWriter implements AutoCloseable {
         this.changed = lock.newCondition();
         this.onFailure = onFailure;
         this.onRecovery = onRecovery;
-        this.thread = SystemSeam.newDaemonThread("coordination-local-journal", this::run);
+        this.thread = runner.newThread(this::run);
     }
 
     void start() {
@@ -90,6 +97,12 @@ final class JournalWriter implements AutoCloseable {
         return true;
     }
 
+    /** Fails the store, whose state may differ from its journal. Requires the lock. Does not allocate. */
+    void abort(Throwable cause) {
+        aborted = cause;
+        changed.signalAll();
+    }
+
     private void run() {
         boolean isRunning = true;
         while (isRunning) {
@@ -97,7 +110,11 @@ final class JournalWriter implements AutoCloseable {
                 isRunning = writeNextGroup();
             } catch (Throwable thrown) {
                 // Keep running: this thread also fails the pending calls.
-                fail(thrown);
+                if (Runner.isOutOfMemory(thrown)) {
+                    Runner.pause();
+                } else {
+                    fail(thrown);
+                }
             }
         }
         try {
@@ -113,25 +130,37 @@ final class JournalWriter implements AutoCloseable {
             recover();
         }
         Group group = take();
+        Throwable cause = aborted;
+        if (cause != null) {
+            aborted = null;
+            fail(cause);
+        }
         try {
+            runner.step();
             makeDurable(group);
         } catch (IOException failed) {
             fail(failed);
             isRecoverable = true;
         } catch (Throwable failed) {
+            boolean isFirst = failure == null;
             fail(failed);
+            isRecoverable = isFirst && Runner.isOutOfMemory(failed);
         }
-        for (Step step : group.steps()) {
-            step.after().forEach(this::runDeferred);
+        // Indexes, because an iterator needs memory.
+        for (int i = 0; i < group.steps().size(); i++) {
+            List<Runnable> after = group.steps().get(i).after();
+            for (int j = 0; j < after.size(); j++) {
+                runDeferred(after.get(j));
+            }
         }
-        return !group.steps().isEmpty();
+        return !group.steps().isEmpty() || cause != null;
     }
 
     /** Waits until the next recovery attempt is due. Returns false as soon as there is other work. */
     private boolean awaitRetry() {
         lock.lock();
         try {
-            while (steps.isEmpty() && !closing) {
+            while (steps.isEmpty() && !closing && aborted == null) {
                 if (retryInNs <= 0) {
                     retryInNs = RETRY_NS;
                     return true;
@@ -186,6 +215,18 @@ final class JournalWriter implements AutoCloseable {
         } catch (Throwable thrown) {
             // A user's executor or handler threw, with unknown effects, so fail the store.
             fail(thrown);
+            if (Runner.isOutOfMemory(thrown)) {
+                repeat(action);
+            }
+        }
+    }
+
+    /** Failing has waited for memory, and a call still waits for this action. */
+    private void repeat(Runnable action) {
+        try {
+            action.run();
+        } catch (Throwable again) {
+            fail(again);
         }
     }
 
@@ -193,7 +234,7 @@ final class JournalWriter implements AutoCloseable {
     private Group take() {
         lock.lock();
         try {
-            while (steps.isEmpty() && !closing) {
+            while (steps.isEmpty() && !closing && aborted == null) {
                 changed.awaitUninterruptibly();
             }
             List<Step> taken = new ArrayList<>();
@@ -205,15 +246,22 @@ final class JournalWriter implements AutoCloseable {
                 return group;
             }
             long sizeBytes = 0;
-            while (!steps.isEmpty() && sizeBytes < GROUP_SIZE_BYTES_MAX) {
-                Step step = steps.remove();
+            for (Step step : steps) {
+                if (sizeBytes >= GROUP_SIZE_BYTES_MAX) {
+                    break;
+                }
                 taken.add(step);
                 for (Change change : step.changes()) {
                     sizeBytes += JournalFrame.sizeBytes(change);
                 }
             }
-            ended = taken.isEmpty();
-            return new Group(taken, null);
+            // Removed last, so that this can be repeated if memory runs out.
+            Group group = new Group(taken, null);
+            for (int i = 0; i < taken.size(); i++) {
+                steps.remove();
+            }
+            ended = taken.isEmpty() && aborted == null;
+            return group;
         } finally {
             lock.unlock();
         }
@@ -237,9 +285,21 @@ final class JournalWriter implements AutoCloseable {
         isRecoverable = false;
         if (failure == null) {
             failure = cause;
-            BackgroundFailures.run("ending the sessions of a local: store", onFailure);
+            mustEndSessions = true;
         }
-        BackgroundFailures.report("the journal of a local: store", cause);
+        unreported = cause;
+        runner.cleanUp(announce);
+    }
+
+    private void announce() {
+        if (mustEndSessions) {
+            onFailure.run();
+            mustEndSessions = false;
+        }
+        if (unreported != null) {
+            BackgroundFailures.report("the journal of a local: store", unreported);
+            unreported = null;
+        }
     }
 
     /** Drains the pending steps and stops the thread, waiting for a bounded time. */

@@ -191,12 +191,21 @@ public final class LocalStore implements AutoCloseable {
      */
     void locked(Consumer<List<Runnable>> action) {
         List<Runnable> after = new ArrayList<>();
+        long revision = 0;
+        long sizeBytes = 0;
         lock.lock();
         try {
+            revision = state.revision();
+            sizeBytes = state.sizeBytes();
             action.accept(after);
             if (journal != null && journal.defer(after)) {
                 return;
             }
+        } catch (Error thrown) {
+            if (journal != null && (state.revision() != revision || state.sizeBytes() != sizeBytes)) {
+                journal.abort(thrown);
+            }
+            throw thrown;
         } finally {
             lock.unlock();
         }

@@ -1,11 +1,10 @@
 package io.tidemark.coordination.local;
 
 import io.tidemark.coordination.spi.BackgroundFailures;
-import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -16,63 +15,73 @@ final class StoreTimer implements AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
-    private final String name;
+    private final Runner runner;
+    private final Runnable step = this::step;
     private final Runnable tick;
     private final LongSupplier nextTickNs;
     /** Guards the fields below. */
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Object lock = new Object();
 
-    private final Condition changed = lock.newCondition();
     private @Nullable Thread thread;
     private boolean woken;
-    private boolean closed;
+    private volatile boolean closed;
 
     StoreTimer(String name, Runnable tick, LongSupplier nextTickNs) {
-        this.name = name;
+        this.runner = new Runner(name);
         this.tick = tick;
         this.nextTickNs = nextTickNs;
     }
 
     /** Recomputes the delay, starting the thread if necessary. */
     void wake() {
-        lock.lock();
-        try {
+        synchronized (lock) {
             woken = true;
-            changed.signalAll();
+            lock.notifyAll();
             if (thread == null && !closed) {
-                thread = SystemSeam.newDaemonThread(name, this::run);
-                thread.start();
+                Thread created = runner.newThread(this::run);
+                created.start();
+                thread = created;
             }
-        } finally {
-            lock.unlock();
         }
     }
 
     private void run() {
-        while (pause(nextTickNs.getAsLong())) {
-            BackgroundFailures.run("the timer of a local: store", tick);
+        while (!closed) {
+            try {
+                runner.attempt(step);
+            } catch (Throwable thrown) {
+                report(thrown);
+                Runner.pause();
+            }
+        }
+    }
+
+    private static void report(Throwable thrown) {
+        try {
+            BackgroundFailures.report("the timer of a local: store", thrown);
+        } catch (OutOfMemoryError full) {
+            // Sessions depend on this thread, so it continues without the log line.
+        }
+    }
+
+    private void step() {
+        if (pause(nextTickNs.getAsLong())) {
+            tick.run();
         }
     }
 
     /** Waits; false if the timer was closed. */
     private boolean pause(long pauseNs) {
-        lock.lock();
-        try {
-            long leftNs = pauseNs;
-            while (!closed && !woken && leftNs > 0) {
-                if (pauseNs == NEVER) {
-                    changed.await();
-                } else {
-                    leftNs = changed.awaitNanos(leftNs);
+        synchronized (lock) {
+            try {
+                if (!closed && !woken) {
+                    TimeUnit.NANOSECONDS.timedWait(lock, pauseNs);
                 }
+            } catch (InterruptedException interrupted) {
+                // A callback on this thread may have set the flag. Only close ends the timer: sessions depend on it.
             }
             woken = false;
             return !closed;
-        } catch (InterruptedException interrupted) {
-            // A callback on this thread may have set the flag. Only close ends the timer: sessions depend on it.
-            return !closed;
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -80,13 +89,10 @@ final class StoreTimer implements AutoCloseable {
     @Override
     public void close() {
         Thread running;
-        lock.lock();
-        try {
+        synchronized (lock) {
             closed = true;
-            changed.signalAll();
+            lock.notifyAll();
             running = thread;
-        } finally {
-            lock.unlock();
         }
         if (running == null || running == Thread.currentThread()) {
             return;

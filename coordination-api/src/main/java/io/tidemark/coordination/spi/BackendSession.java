@@ -36,6 +36,8 @@ public abstract class BackendSession implements Session {
 
     private volatile State state = State.CONNECTED;
     private volatile long deadlineNs;
+    /** Whether memory ran out between the final state and its announcement, which the next transition repeats. */
+    private volatile boolean isEndUnannounced;
 
     /**
      * Creates a session that the service has granted.
@@ -162,6 +164,23 @@ public abstract class BackendSession implements Session {
     }
 
     private boolean enter(State next) {
+        try {
+            if (isEndUnannounced) {
+                for (SessionListener listener : listeners) {
+                    callbacks.execute(() -> listener.onState(this, state));
+                }
+                onEnded(state);
+                terminated.settle(state);
+                isEndUnannounced = false;
+            }
+            return change(next);
+        } catch (OutOfMemoryError full) {
+            isEndUnannounced = state.isFinal();
+            throw full;
+        }
+    }
+
+    private boolean change(State next) {
         synchronized (transition) {
             if (state.isFinal() || state == next) {
                 return false;

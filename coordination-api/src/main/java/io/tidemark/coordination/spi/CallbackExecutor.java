@@ -1,13 +1,12 @@
 package io.tidemark.coordination.spi;
 
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.thread.Runner;
+import io.tidemark.coordination.thread.Workers;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,11 +16,13 @@ import org.jspecify.annotations.Nullable;
  * the client is closed. Thread-safe.
  */
 public final class CallbackExecutor implements Executor, AutoCloseable {
+    /** About five seconds. */
+    private static final int PAUSES_MAX = 250;
+
     private final Executor delegate;
-    private final @Nullable ThreadPoolExecutor owned;
+    private final @Nullable Workers owned;
     private final Consumer<Throwable> errorHandler;
     private final Duration closeTimeout;
-    private volatile @Nullable Thread ownedThread;
 
     /** Creates the callback executor for the given configuration. */
     public CallbackExecutor(CoordinationConfig config) {
@@ -32,28 +33,30 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
             delegate = config.callbackExecutor().get();
         } else {
             String name = config.clientName() + "-callbacks";
-            owned = new ThreadPoolExecutor(
-                    1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> newThread(name, task));
+            owned = new Workers(new Runner(name), 1, Duration.ZERO, this::report);
             delegate = owned;
         }
-    }
-
-    private Thread newThread(String name, Runnable task) {
-        Thread thread = SystemSeam.newDaemonThread(name, task);
-        ownedThread = thread;
-        return thread;
     }
 
     /** Submits a task. Its exceptions go to the configured error handler. */
     @Override
     public void execute(Runnable task) {
         Objects.requireNonNull(task, "task");
-        Runnable guarded = () -> runGuarded(task);
-        try {
-            delegate.execute(guarded);
-        } catch (RejectedExecutionException closed) {
-            guarded.run();
+        for (int pauses = 0; pauses < PAUSES_MAX; pauses++) {
+            try {
+                delegate.execute(() -> runGuarded(task));
+                return;
+            } catch (RejectedExecutionException closed) {
+                break;
+            } catch (OutOfMemoryError full) {
+                if (owned == null) {
+                    // A user's executor may have queued the task.
+                    throw full;
+                }
+                Runner.pause();
+            }
         }
+        runGuarded(task);
     }
 
     private void runGuarded(Runnable task) {
@@ -80,8 +83,8 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
         if (owned == null) {
             return;
         }
-        owned.shutdown();
-        Thread thread = ownedThread;
+        owned.shutDown();
+        Thread thread = owned.thread(0);
         if (thread == null || Thread.currentThread() == thread) {
             return;
         }

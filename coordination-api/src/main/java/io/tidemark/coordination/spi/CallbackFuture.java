@@ -32,18 +32,21 @@ public class CallbackFuture<T extends @Nullable Object> extends CompletableFutur
      * Completes the future with a value, which is null only for void calls. Returns false if it was already complete.
      */
     public final boolean settle(@Nullable T value) {
+        // Allocated first, because a settled future cannot be settled again.
+        Runnable completion = () -> super.complete(value);
         boolean first = settled.complete(value);
         if (first) {
-            executor.execute(() -> super.complete(value));
+            executor.execute(completion);
         }
         return first;
     }
 
     /** Completes the future exceptionally. Returns false if it was already complete. */
     public final boolean fail(Throwable failure) {
+        Runnable completion = () -> super.completeExceptionally(failure);
         boolean first = settled.completeExceptionally(failure);
         if (first) {
-            executor.execute(() -> super.completeExceptionally(failure));
+            executor.execute(completion);
         }
         return first;
     }

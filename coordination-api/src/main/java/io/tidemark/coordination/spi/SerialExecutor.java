@@ -1,7 +1,7 @@
 package io.tidemark.coordination.spi;
 
-import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
  * Runs tasks one at a time and in order, on another executor that may have many threads. Any thread may add tasks.
  */
 public final class SerialExecutor implements Executor {
-    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    // An ArrayDeque loses its elements if it runs out of memory while it grows.
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final Object lock = new Object();
+    private final Runnable next = this::runNext;
     private final Executor delegate;
     private boolean scheduled;
 
@@ -28,25 +31,25 @@ public final class SerialExecutor implements Executor {
     /** Queues a task without starting it, for callers that order tasks under a lock. Call {@link #pump} afterwards. */
     public void enqueue(Runnable task) {
         // This lock is never held while a task runs.
-        synchronized (tasks) {
+        synchronized (lock) {
             tasks.add(task);
         }
     }
 
     /** Starts the queued tasks. Must be called without holding a lock. */
     public void pump() {
-        synchronized (tasks) {
+        synchronized (lock) {
             if (scheduled || tasks.isEmpty()) {
                 return;
             }
             scheduled = true;
         }
-        delegate.execute(this::runNext);
+        delegate.execute(next);
     }
 
     private void runNext() {
         @Nullable Runnable task;
-        synchronized (tasks) {
+        synchronized (lock) {
             task = tasks.poll();
         }
         try {
@@ -54,7 +57,7 @@ public final class SerialExecutor implements Executor {
                 task.run();
             }
         } finally {
-            synchronized (tasks) {
+            synchronized (lock) {
                 scheduled = false;
             }
             pump();

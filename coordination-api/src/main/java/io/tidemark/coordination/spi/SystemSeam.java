@@ -1,5 +1,6 @@
 package io.tidemark.coordination.spi;
 
+import io.tidemark.coordination.thread.Runner;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.DirectoryStream;
@@ -25,9 +26,7 @@ public final class SystemSeam {
 
     /** Returns an unstarted daemon thread. Include the client name in its name, so that leaks can be traced. */
     public static Thread newDaemonThread(String name, Runnable task) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
+        return new Runner(name).newThread(task);
     }
 
     /** Returns an executor that delays each task, using the JDK's shared scheduler. */

@@ -8,6 +8,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
+import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,8 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +42,10 @@ public final class WatchFeed implements Watch {
     private final CallbackFuture<@Nullable Void> ready;
 
     /** Guards all fields below. Never held while the listener runs. */
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Object lock = new Object();
 
-    private final Condition idle = lock.newCondition();
+    private final Runnable delivery = this::deliverNext;
+
     /** The latest revision of each existing key. */
     private final Map<Key, Long> latest = new HashMap<>();
     /** The keys that exist in the listener's view, before {@link #changes} is delivered. */
@@ -118,8 +119,7 @@ public final class WatchFeed implements Watch {
 
     /** Queues a snapshot without scheduling delivery, for callers that hold a lock. Call {@link #pump} afterwards. */
     public void offerSnapshot(Listing state) {
-        lock.lock();
-        try {
+        synchronized (lock) {
             if (closed) {
                 return;
             }
@@ -134,8 +134,6 @@ public final class WatchFeed implements Watch {
                 latest.put(entry.key(), entry.version().modRevision());
                 known.add(entry.key());
             }
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -145,8 +143,7 @@ public final class WatchFeed implements Watch {
      * @throws IllegalStateException if no snapshot has been supplied
      */
     public void offerChanges(List<Change> batch, long atRevision) {
-        lock.lock();
-        try {
+        synchronized (lock) {
             if (closed) {
                 return;
             }
@@ -159,8 +156,6 @@ public final class WatchFeed implements Watch {
                 }
             }
             revision = Math.max(revision, atRevision);
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -185,28 +180,22 @@ public final class WatchFeed implements Watch {
 
     /** Queues a notification like {@link #degraded}, but leaves its delivery to {@link #pump}. */
     public void offerDegraded(Throwable cause) {
-        lock.lock();
-        try {
+        synchronized (lock) {
             if (!closed) {
                 degraded = cause;
             }
-        } finally {
-            lock.unlock();
         }
     }
 
     /** Schedules the delivery of any queued events. */
     public void pump() {
-        lock.lock();
-        try {
+        synchronized (lock) {
             if (scheduled || !hasWork()) {
                 return;
             }
             scheduled = true;
-        } finally {
-            lock.unlock();
         }
-        callbacks.execute(this::deliverNext);
+        callbacks.execute(delivery);
     }
 
     private boolean hasWork() {
@@ -215,35 +204,33 @@ public final class WatchFeed implements Watch {
 
     /** Delivers one event, then yields to the executor's other tasks. */
     private void deliverNext() {
-        @Nullable Runnable event;
-        lock.lock();
+        @Nullable Runnable event = null;
         try {
-            event = takeNext();
-            if (event == null) {
-                scheduled = false;
-                return;
+            synchronized (lock) {
+                event = takeNext();
+                if (event == null) {
+                    return;
+                }
+                delivering = Thread.currentThread();
             }
-            delivering = Thread.currentThread();
-        } finally {
-            lock.unlock();
-        }
-        try {
             event.run();
         } catch (Throwable thrown) {
-            callbacks.report(thrown);
+            if (event == null && Runner.isOutOfMemory(thrown)) {
+                // Nothing was taken, so the next delivery repeats it.
+                Runner.pause();
+            } else {
+                callbacks.report(thrown);
+            }
         } finally {
             delivered();
         }
     }
 
     private void delivered() {
-        lock.lock();
-        try {
+        synchronized (lock) {
             delivering = null;
             scheduled = false;
-            idle.signalAll();
-        } finally {
-            lock.unlock();
+            lock.notifyAll();
         }
         pump();
     }
@@ -254,12 +241,12 @@ public final class WatchFeed implements Watch {
         }
         Listing state = snapshot;
         if (state != null) {
+            Runnable event = () -> deliverSnapshot(state);
             snapshot = null;
-            return () -> deliverSnapshot(state);
+            return event;
         }
         if (!changes.isEmpty()) {
             List<Change> batch = new ArrayList<>(changes.values());
-            changes.clear();
             for (Change change : batch) {
                 if (change instanceof Change.Put) {
                     known.add(change.key());
@@ -270,12 +257,15 @@ public final class WatchFeed implements Watch {
             batch.sort(Comparator.comparingLong(Change::revision));
             long atRevision = revision;
             List<Change> unmodifiable = List.copyOf(batch);
-            return () -> listener.onChanges(unmodifiable, atRevision);
+            Runnable event = () -> listener.onChanges(unmodifiable, atRevision);
+            changes.clear();
+            return event;
         }
         Throwable cause = degraded;
         if (cause != null) {
+            Runnable event = () -> listener.onDegraded(cause);
             degraded = null;
-            return () -> listener.onDegraded(cause);
+            return event;
         }
         return null;
     }
@@ -302,15 +292,12 @@ public final class WatchFeed implements Watch {
     @Override
     public void close() {
         boolean first;
-        lock.lock();
-        try {
+        synchronized (lock) {
             first = !closed;
             closed = true;
             snapshot = null;
             changes.clear();
             degraded = null;
-        } finally {
-            lock.unlock();
         }
         if (first) {
             onClose.accept(this);
@@ -321,15 +308,16 @@ public final class WatchFeed implements Watch {
 
     /** Waits for a callback that runs on another thread, so that none begins after the return of {@link #close}. */
     private void awaitIdle() {
-        lock.lock();
-        try {
+        synchronized (lock) {
             boolean isIdle = Uninterruptibly.await(closeTimeout, (left, unit) -> {
                 long leftNs = unit.toNanos(left);
                 while (delivering != null && delivering != Thread.currentThread()) {
                     if (leftNs <= 0) {
                         return false;
                     }
-                    leftNs = idle.awaitNanos(leftNs);
+                    long beforeNs = SystemSeam.nanoClock().getAsLong();
+                    TimeUnit.NANOSECONDS.timedWait(lock, leftNs);
+                    leftNs -= SystemSeam.nanoClock().getAsLong() - beforeNs;
                 }
                 return true;
             });
@@ -337,8 +325,6 @@ public final class WatchFeed implements Watch {
                 errorHandler.accept(new IllegalStateException("a watch callback did not end in time: dir=" + dir
                         + ", thread=" + delivering + ", timeoutNs=" + closeTimeout.toNanos()));
             }
-        } finally {
-            lock.unlock();
         }
     }
 

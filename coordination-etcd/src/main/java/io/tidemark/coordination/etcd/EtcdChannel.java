@@ -145,7 +145,13 @@ final class EtcdChannel {
 
     /** Runs a task on the loop when the connection is lost. The connection must have been established. */
     void whenLost(Runnable task) {
-        channel.notifyWhenStateChanged(ConnectivityState.READY, () -> loop.execute(task));
+        channel.notifyWhenStateChanged(ConnectivityState.READY, () -> {
+            try {
+                loop.execute(task);
+            } catch (RuntimeException | Error lost) {
+                loop.fault(lost);
+            }
+        });
     }
 
     void close() {
@@ -280,8 +286,12 @@ final class EtcdChannel {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            EtcdReply<R> reply = new EtcdReply<>(status, response, maybeSent());
-            loop.execute(() -> onReply.accept(reply));
+            try {
+                EtcdReply<R> reply = new EtcdReply<>(status, response, maybeSent());
+                loop.execute(() -> onReply.accept(reply));
+            } catch (RuntimeException | Error lost) {
+                loop.fault(lost);
+            }
         }
     }
 
@@ -309,7 +319,11 @@ final class EtcdChannel {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            loop.execute(() -> receiver.onEnd(status));
+            try {
+                loop.execute(() -> receiver.onEnd(status));
+            } catch (RuntimeException | Error lost) {
+                loop.fault(lost);
+            }
         }
     }
 }

@@ -17,9 +17,9 @@ import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
 import io.tidemark.coordination.spi.BackgroundFailures;
-import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.coordination.spi.WatchFeed;
+import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,7 +62,7 @@ final class EtcdCoordination implements Coordination {
 
     EtcdCoordination(EtcdAddress address, CoordinationConfig config) {
         this.context = new EtcdContext(address, config, this::onFault);
-        this.network = new EtcdNetwork(config);
+        this.network = new EtcdNetwork(config, context.loop());
         this.connection = new EtcdConnection(context, network);
         this.requests = new EtcdRequests(context, connection);
         this.reads = new EtcdReads(context, requests);
@@ -201,9 +201,12 @@ final class EtcdCoordination implements Coordination {
 
     @Override
     public void close() {
-        if (!closed.compareAndSet(false, true)) {
-            return;
+        if (closed.compareAndSet(false, true)) {
+            release();
         }
+    }
+
+    private void release() {
         Duration timeout = context.config().operationTimeout();
         for (WatchFeed feed : feeds) {
             feed.close();
@@ -266,7 +269,15 @@ final class EtcdCoordination implements Coordination {
         for (EtcdSession session : List.copyOf(sessions)) {
             BackgroundFailures.run("ending a session", session::expired);
         }
-        SystemSeam.newDaemonThread(context.config().clientName() + "-etcd-fault", this::close)
+        AtomicBoolean isCloser = new AtomicBoolean();
+        // As a cleanup, the release is repeated if it runs out of memory.
+        Runnable cleanup = () -> {
+            if (isCloser.get()) {
+                release();
+            }
+        };
+        new Runner(context.config().clientName() + "-etcd-fault")
+                .newThread(() -> isCloser.set(closed.compareAndSet(false, true)), cleanup)
                 .start();
     }
 }

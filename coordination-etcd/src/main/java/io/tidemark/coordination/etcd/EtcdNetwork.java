@@ -9,7 +9,8 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.tidemark.coordination.CoordinationConfig;
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.ClientLoop;
+import io.tidemark.coordination.thread.Runner;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Queue;
@@ -28,10 +29,13 @@ final class EtcdNetwork {
     private static final long IDLE_DAYS = 365;
 
     private final CoordinationConfig config;
+    private final ClientLoop loop;
+    private volatile boolean isStopping;
     private final Queue<ManagedChannel> channels = new ConcurrentLinkedQueue<>();
     private @Nullable EventLoopGroup group;
 
-    EtcdNetwork(CoordinationConfig config) {
+    EtcdNetwork(CoordinationConfig config, ClientLoop loop) {
+        this.loop = loop;
         this.config = config;
     }
 
@@ -66,11 +70,19 @@ final class EtcdNetwork {
                 .nameResolverFactory(resolver);
     }
 
+    /** An Error ends Netty's event loop for good. */
+    private void reportEnd(Runner runner) {
+        if (!isStopping) {
+            loop.fault(new IllegalStateException("the etcd client's network thread has ended", runner.failure()));
+        }
+    }
+
     private EventLoopGroup group() {
         EventLoopGroup running = group;
         if (running == null) {
             String name = config.clientName() + "-etcd-network";
-            ThreadFactory threads = task -> SystemSeam.newDaemonThread(name, task);
+            Runner runner = new Runner(name);
+            ThreadFactory threads = task -> runner.newThread(task, () -> reportEnd(runner));
             running = new NioEventLoopGroup(1, threads);
             group = running;
         }
@@ -79,6 +91,7 @@ final class EtcdNetwork {
 
     /** Stops the network thread and returns whether it exited in time. Close the channels first. */
     boolean shutDown(Duration timeout) {
+        isStopping = true;
         EventLoopGroup running = group;
         if (running == null) {
             return true;

@@ -23,6 +23,7 @@ final class ArchitectureTest {
                     "javax.net.ssl",
                     "io.tidemark.coordination",
                     "io.tidemark.coordination.spi",
+                    "io.tidemark.coordination.thread",
                     "io.tidemark.coordination.etcd",
                     "com.google.protobuf..",
                     "io.etcd.jetcd.api..",

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.spi.ClientLoop;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 class EtcdNetworkTest {
     @Test
     void shouldKeepItsThreadUntilAConnectingChannelHasTerminated() throws Exception {
-        EtcdNetwork network = new EtcdNetwork(CoordinationConfig.defaults());
+        EtcdNetwork network = new EtcdNetwork(CoordinationConfig.defaults(), new ClientLoop("test", fault -> {}));
         CompletableFuture<Boolean> connecting = new CompletableFuture<>();
         CompletableFuture<Boolean> resume = new CompletableFuture<>();
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

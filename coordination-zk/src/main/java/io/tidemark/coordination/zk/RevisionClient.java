@@ -1,16 +1,18 @@
 package io.tidemark.coordination.zk;
 
+import io.tidemark.coordination.spi.ClientLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.jute.Record;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.AsyncCallback;
+import org.apache.zookeeper.ClientCnxn;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.MultiOperationRecord;
@@ -40,11 +42,11 @@ final class RevisionClient extends ZooKeeper {
     private static final int ANY_VERSION = -1;
     private static final List<Op> NO_OP = List.of(Op.check("/", ANY_VERSION));
 
-    private final Executor loop;
+    private final ClientLoop loop;
     private final AtomicLong replyCount = new AtomicLong();
 
     /** Starts connecting. The watcher runs on the client's threads, which are named after the calling thread. */
-    RevisionClient(Supplier<ZkAddress> address, int timeoutMs, Watcher watcher, ZKClientConfig config, Executor loop)
+    RevisionClient(Supplier<ZkAddress> address, int timeoutMs, Watcher watcher, ZKClientConfig config, ClientLoop loop)
             throws IOException {
         super(
                 address.get().servers(),
@@ -54,6 +56,19 @@ final class RevisionClient extends ZooKeeper {
                 new QuickHostProvider(address, InetAddress::getAllByName),
                 config);
         this.loop = loop;
+        reportEndOf("sendThread");
+        reportEndOf("eventThread");
+    }
+
+    /** ZooKeeper only logs an Error that ends one of its threads, after which no reply or event would arrive. */
+    private void reportEndOf(String threadField) {
+        try {
+            Field field = ClientCnxn.class.getDeclaredField(threadField);
+            field.setAccessible(true);
+            ((Thread) field.get(cnxn)).setUncaughtExceptionHandler((thread, thrown) -> loop.fault(thrown));
+        } catch (ReflectiveOperationException unknownVersion) {
+            // Calls then time out and sessions expire, which is visible too.
+        }
     }
 
     long lastRevision() {
@@ -168,11 +183,19 @@ final class RevisionClient extends ZooKeeper {
     }
 
     private <T> void reply(int rc, ReplyHeader header, @Nullable T value, Consumer<Reply<T>> receiver) {
-        dispatch(new Reply<>(Code.get(rc), header.getZxid(), value), receiver);
+        try {
+            dispatch(new Reply<>(Code.get(rc), header.getZxid(), value), receiver);
+        } catch (RuntimeException | Error lost) {
+            loop.fault(lost);
+        }
     }
 
     private <R> void dispatch(R result, Consumer<R> receiver) {
         replyCount.incrementAndGet();
-        loop.execute(() -> receiver.accept(result));
+        try {
+            loop.execute(() -> receiver.accept(result));
+        } catch (RuntimeException | Error lost) {
+            loop.fault(lost);
+        }
     }
 }

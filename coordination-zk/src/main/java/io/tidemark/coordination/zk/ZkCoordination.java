@@ -15,8 +15,8 @@ import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
 import io.tidemark.coordination.spi.BackgroundFailures;
-import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.WatchFeed;
+import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -165,9 +165,12 @@ final class ZkCoordination implements Coordination {
 
     @Override
     public void close() {
-        if (!closed.compareAndSet(false, true)) {
-            return;
+        if (closed.compareAndSet(false, true)) {
+            release();
         }
+    }
+
+    private void release() {
         Duration timeout = context.config().operationTimeout();
         for (WatchFeed feed : feeds) {
             feed.close();
@@ -207,7 +210,15 @@ final class ZkCoordination implements Coordination {
         for (SessionOpening session : List.copyOf(sessions)) {
             BackgroundFailures.run("ending a session", session::fence);
         }
-        SystemSeam.newDaemonThread(context.config().clientName() + "-zk-fault", this::close)
+        AtomicBoolean isCloser = new AtomicBoolean();
+        // As a cleanup, the release is repeated if it runs out of memory.
+        Runnable cleanup = () -> {
+            if (isCloser.get()) {
+                release();
+            }
+        };
+        new Runner(context.config().clientName() + "-zk-fault")
+                .newThread(() -> isCloser.set(closed.compareAndSet(false, true)), cleanup)
                 .start();
     }
 }

@@ -104,12 +104,8 @@ final class ZkHandle {
         try {
             material = security.material().orElse(null);
             byte[] digest = security.digest();
-            RevisionClient made = new RevisionClient(
-                    context::address,
-                    timeoutMs,
-                    event -> context.loop().execute(() -> onEvent(event)),
-                    security.settings(),
-                    context.loop());
+            RevisionClient made =
+                    new RevisionClient(context::address, timeoutMs, this::enqueue, security.settings(), context.loop());
             client = made;
             context.handleOpened();
             security.addAuthInfo(made, digest);
@@ -121,6 +117,15 @@ final class ZkHandle {
                     "cannot create the ZooKeeper client: servers="
                             + context.address().servers(),
                     failed));
+        }
+    }
+
+    /** Runs on ZooKeeper's event thread, which would log an error and continue without the event. */
+    private void enqueue(WatchedEvent event) {
+        try {
+            context.loop().execute(() -> onEvent(event));
+        } catch (RuntimeException | Error lost) {
+            context.loop().fault(lost);
         }
     }
 

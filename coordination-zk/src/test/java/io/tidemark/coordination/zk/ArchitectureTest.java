@@ -25,6 +25,7 @@ final class ArchitectureTest {
                     "javax.security..",
                     "io.tidemark.coordination",
                     "io.tidemark.coordination.spi",
+                    "io.tidemark.coordination.thread",
                     "io.tidemark.coordination.zk..",
                     "org.apache.jute..",
                     "org.apache.zookeeper..",

@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -68,9 +69,8 @@ final class MemberThreads extends ThreadGroup {
     }
 
     Thread newThread(Runnable task) {
-        Thread thread = new Thread(this, task, getName());
-        thread.setDaemon(true);
-        return thread;
+        Runner.Constructor inGroup = Thread::new;
+        return new Runner(getName(), (callers, body, name) -> inGroup.create(this, body, name)).newThread(task);
     }
 
     @Override
