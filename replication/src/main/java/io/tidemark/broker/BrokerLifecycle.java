@@ -61,7 +61,7 @@ final class BrokerLifecycle {
     private final NanoClock nanoClock = SystemDependencies.nanoClock();
     private BrokerConfig config;
     private final StoreClients stores;
-    private final EmbeddedCoordination embedded = new EmbeddedCoordination();
+    private final EmbeddedCoordination embedded;
     private @Nullable LogStore store;
     private BrokerSecurity security = BrokerSecurity.none();
     private @Nullable RunningAgent securityThread;
@@ -84,7 +84,9 @@ final class BrokerLifecycle {
     BrokerLifecycle(BrokerConfig config, BrokerMonitor monitor) {
         this.monitor = monitor;
         this.config = config;
-        stores = new StoreClients(config, this::coordinationThrew);
+        stores = new StoreClients(
+                config, this::coordinationThrew, stopped -> fail(String.valueOf(stopped.getMessage()), stopped));
+        embedded = stores.embedded();
         coordinationErrors = errorsOf("a thread of the coordination client");
         loaders = new LoaderThreads(threadName("loader"), config.lanes(), nanoClock, errorsOf("a loader thread"));
         invoker = config.threading() == ThreadingMode.INVOKER
@@ -111,20 +113,22 @@ final class BrokerLifecycle {
         BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits, stores);
         LogStore opened = BrokerAgents.openStore(config, dependencies);
         store = opened;
+        config = config.with(BrokerSetting.COORDINATION, embedded.start(shared.isEmpty(), opened.life()));
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
         config = DefaultRetention.resolve(config, opened.life());
-        if (shared.isEmpty()) {
-            embedded.start(config, opened.life(), stopped -> fail(String.valueOf(stopped.getMessage()), stopped));
-        }
         recoverLogs(opened);
-        embedded.awaitQuorum(config);
+        Optional<EnsembleWaits> ensemble = embedded.member(uri).map(member -> new EnsembleWaits(config, member));
+        ensemble.ifPresent(EnsembleWaits::quorumAtStart);
         checkStart();
+        Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
+        if (opened.life().identity().clusterId().isEmpty()) {
+            ensemble.ifPresent(waits -> waits.metadata(coordination, nanoClock, this::checkStart));
+        }
         // The timeout excludes recovery, whose duration depends on the amount of data.
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
-        Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
         BrokerAgents created = new BrokerAgents(config, opened, coordination, dependencies, monitor);
-        created.ensemble().start(embedded::members);
         agents = created;
+        embedded.attach(created);
         created.memory().addInbound(limits, MemoryDefaults.bytesPerConnection(config.security()));
         metrics = new BrokerMetrics(config, created, nanoClock);
         startMaintenance(created);
@@ -378,7 +382,7 @@ final class BrokerLifecycle {
 
     private Coordination openCoordination(String uri) {
         try {
-            return stores.open(uri, config.coordinationSecurity());
+            return stores.open(uri, stores.securityOf(config.coordination()));
         } catch (IllegalArgumentException | CoordinationException rejected) {
             throw new BrokerStartException(String.valueOf(rejected.getMessage()), rejected);
         }
@@ -473,14 +477,24 @@ final class BrokerLifecycle {
     }
 
     private void awaitStarted(ConductorAgent started, long deadlineNs) {
-        Future<?> registered = started.started().toCompletableFuture();
+        CompletableFuture<?> registered = started.started().toCompletableFuture();
+        long untilNs = deadlineNs;
+        CompletableFuture<?> joined = embedded.allJoined();
+        if (!joined.isDone() && !config.isGiven(BrokerSetting.START_TIMEOUT)) {
+            // A marker may lead to the ensemble of a live move, whose other hosts can start much later.
+            await(
+                    CompletableFuture.anyOf(registered, joined),
+                    nanoClock.nanoTime() + EnsembleWaits.startTimeout(config).toNanos(),
+                    "broker could not register in time: brokerId=" + config.brokerId());
+            untilNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
+        }
         if (PortProbe.fitsIn(config.startTimeout())
                 && config.coordinationSecurity().tls().isEmpty()) {
             probeIfLate(registered);
         }
         await(
                 registered,
-                deadlineNs,
+                untilNs,
                 "broker could not register in time: brokerId=" + config.brokerId() + ", coordination="
                         + withoutUserInfo(config.coordination()) + ", waited=" + config.startTimeout()
                         + "; check that the coordination service is up and can be reached from here");

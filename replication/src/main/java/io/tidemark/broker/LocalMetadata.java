@@ -40,6 +40,12 @@ final class LocalMetadata {
         return uri;
     }
 
+    /** Returns whether the data directory has such a store, which may have been moved since. */
+    static boolean exists(BrokerConfig config) {
+        return new SystemFileSystem()
+                .exists(config.dataDirectory().resolve(DIRECTORY).resolve(JOURNAL));
+    }
+
     private static String shellWord(String text) {
         if (DurableFiles.IS_WINDOWS) {
             return '"' + text + '"';

@@ -28,8 +28,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to move a cluster's metadata while its brokers run: claim, copy, join, freeze, compare, commit, open.
- * docs/internals/live-move.md explains why it is safe.
+ * One attempt to move a cluster's metadata while its brokers run: start, claim, copy, join, freeze, compare, commit,
+ * open. docs/internals/live-move.md explains why it is safe.
  *
  * <p>Every write to the source is conditional on the record of this attempt, and every write to the target on its
  * marker. An attempt that another one has replaced therefore changes nothing.
@@ -45,6 +45,7 @@ public final class LiveMove {
     private final Consumer<String> progress;
     private final String operation;
     private final BrokerWaits waits;
+    private final RandomGenerator random;
 
     private Map<Key, Entry> sourceKeys = Map.of();
     private Map<Key, Entry> targetKeys = Map.of();
@@ -58,6 +59,7 @@ public final class LiveMove {
         this.source = source;
         this.target = target;
         this.progress = progress;
+        this.random = random;
         this.operation = StoreMarker.LIVE + new UUID(random.nextLong(), random.nextLong());
         this.waits = new BrokerWaits(source, target, operation);
     }
@@ -79,10 +81,14 @@ public final class LiveMove {
         return begin(false)
                 .thenCompose(committed -> committed.isPresent()
                         ? completedFuture(false)
-                        : abortOnFailure(() ->
-                                        write(Phase.CHECKING, Txn.builder()).thenCompose(done -> waits.checked()))
+                        : askBrokers()
                                 .thenCompose(done -> MoveSteps.abort(source, operation, "it was a dry run"))
                                 .thenApply(done -> report("checked: every running broker can reach " + target)));
+    }
+
+    /** Each broker connects to the target, after it has started its member if the target is an embedded ensemble. */
+    private CompletableFuture<Boolean> askBrokers() {
+        return abortOnFailure(() -> write(Phase.CHECKING, Txn.builder()).thenCompose(done -> waits.checked()));
     }
 
     /** Reads and checks both stores. Yields the operation of a move that is committed already. */
@@ -97,15 +103,31 @@ public final class LiveMove {
                 .thenCompose(done -> source.readAll())
                 .thenCompose(read -> {
                     sourceKeys = read;
-                    // Before the claim: a claim that another command replaces cannot then mark the target.
-                    return target.readAll();
-                })
-                .thenApply(read -> {
-                    targetKeys = read;
-                    MoveChecks checks = new MoveChecks(source, sourceKeys, target, targetKeys);
-                    clusterId = checks.clusterId();
-                    return checks.committedOperation();
+                    return new MoveChecks(source, read, target, Map.of()).needsMembers() ? startMembers() : inspect();
                 });
+    }
+
+    /** Runs a dry run as an operation of its own. The members keep running until its record is aborted. */
+    private CompletableFuture<Optional<String>> startMembers() {
+        report("starting: the brokers are starting their members of " + target);
+        LiveMove start = new LiveMove(source, target, random, progress);
+        start.sourceKeys = sourceKeys;
+        return start.askBrokers()
+                .thenCompose(done -> start.abortOnFailure(() -> source.readAll().thenCompose(read -> {
+                    sourceKeys = read;
+                    return inspect();
+                })))
+                .thenApply(done -> new MoveChecks(source, sourceKeys, target, targetKeys).committedOperation());
+    }
+
+    /** Runs before the claim: a claim that another command replaces cannot then mark the target. */
+    private CompletableFuture<Optional<String>> inspect() {
+        return target.readAll().thenApply(read -> {
+            targetKeys = read;
+            MoveChecks checks = new MoveChecks(source, sourceKeys, target, targetKeys);
+            clusterId = checks.clusterId();
+            return checks.committedOperation();
+        });
     }
 
     private CompletableFuture<Optional<MoveRecord>> replace(MoveRecord last, boolean mayAbort) {

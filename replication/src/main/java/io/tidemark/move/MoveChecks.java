@@ -61,6 +61,13 @@ record MoveChecks(Store source, Map<Key, Entry> sourceKeys, Store target, Map<Ke
         return Optional.empty();
     }
 
+    /** Returns whether the brokers must start the target before it can be read. Checks what it can without that. */
+    boolean needsMembers() {
+        return Store.isEmbedded(target.name())
+                && marker(sourceKeys).isEmpty()
+                && committedOperation().isEmpty();
+    }
+
     private static void checkRelease(Entry entry) {
         MetadataKeys.brokerOf(entry.key()).ifPresent(broker -> {
             if (MetadataJson.decodeBroker(entry.key().path(), entry.value()).schemaVersion() < FIRST_SCHEMA) {

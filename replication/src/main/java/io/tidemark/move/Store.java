@@ -13,6 +13,7 @@ import io.tidemark.coordination.WatchListener;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreKeys;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -49,6 +50,11 @@ public final class Store {
         this.client = client;
         this.executor = executor;
         this.timer = timer;
+    }
+
+    /** Returns whether the brokers run the service that a URI names. */
+    public static boolean isEmbedded(String uri) {
+        return uri.toLowerCase(Locale.ROOT).startsWith("zk+embedded:");
     }
 
     public String name() {

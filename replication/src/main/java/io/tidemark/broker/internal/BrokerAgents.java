@@ -286,6 +286,11 @@ public final class BrokerAgents {
         return stores.current();
     }
 
+    /** Returns whether the broker has a working session in that store. Thread-safe. */
+    public boolean isConnected() {
+        return coordination.isConnected();
+    }
+
     public EnsembleView ensemble() {
         return ensemble;
     }
