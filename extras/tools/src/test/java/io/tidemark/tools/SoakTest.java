@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** One round of the soak on real processes. */
 @Timeout(600)
@@ -22,8 +23,19 @@ class SoakTest {
     }
 
     @Test
+    @EnabledIfSystemProperty(named = "tidemark.move.all", matches = "true")
+    void shouldPassOnAnEmbeddedEnsembleWhoseMembersLoseTheirData() {
+        CommandRun run = CommandRun.of(
+                "soak", "--coordination=embedded", "--minutes=2", "--faults=restore,empty-member,replace-member,kill");
+
+        assertEquals(0, run.exitCode(), run.describe());
+        assertTrue(run.out().contains("lost=0 duplicated=0 reordered=0"), run.describe());
+    }
+
+    @Test
     void shouldRejectBadOptions() {
-        for (String option : List.of("--minutes=0", "--minutes=NaN", "--rate=1", "--faults=x", "--coordination=x")) {
+        for (String option : List.of(
+                "--minutes=0", "--minutes=NaN", "--rate=1", "--faults=x", "--faults=restore", "--coordination=x")) {
             CommandRun run = CommandRun.of("soak", option);
 
             assertEquals(2, run.exitCode(), run.describe());

@@ -133,12 +133,13 @@ public final class Ensemble {
                 Server.TIMEOUT,
                 () -> check(
                         uri(Stream.of(port(id))),
+                        this::requireNoCrash,
                         client -> client.list(Key.ROOT, ReadMode.LINEARIZABLE).thenApply(listing -> true)),
                 member(id).process()::tail);
     }
 
-    /** Runs a query. If it fails or yields false, returns false after a pause. Throws if a member crashes. */
-    public boolean check(String uri, Function<Coordination, CompletionStage<Boolean>> query) {
+    /** Runs a query. If it fails or yields false, returns false after a pause. {@code watch} may end the wait. */
+    public static boolean check(String uri, Runnable watch, Function<Coordination, CompletionStage<Boolean>> query) {
         try (Coordination client = Coordinations.open(URI.create(uri), QUERY_CONFIG)) {
             CompletableFuture<Boolean> reply =
                     query.apply(client).exceptionally(failure -> false).toCompletableFuture();
@@ -146,7 +147,7 @@ public final class Ensemble {
                     "a reply from " + uri,
                     Server.TIMEOUT,
                     () -> {
-                        requireNoCrash();
+                        watch.run();
                         return reply.isDone();
                     },
                     () -> "");

@@ -34,12 +34,30 @@ record Fault(Kind kind, int target, int peer, Duration delay, Duration duration)
         ROLLING_RESTART(Scope.CLUSTER),
         OVERLOAD(Scope.CLUSTER),
         MOVE(Scope.CLUSTER),
-        DRAIN(Scope.CLUSTER);
+        DRAIN(Scope.CLUSTER),
+        RESTORE(Scope.BROKER),
+        RESTORE_MEMBER(Scope.BROKER),
+        EMPTY_MEMBER(Scope.BROKER),
+        REPLACE_MEMBER(Scope.BROKER);
 
         final Scope scope;
 
         Kind(Scope scope) {
             this.scope = scope;
+        }
+
+        /** Returns whether a host loses stored data, which the cluster survives on one host at a time. */
+        boolean losesData() {
+            return this == WIPE || needsEmbedded();
+        }
+
+        /** Returns whether the fault exists with, or else without, an embedded ZooKeeper. */
+        boolean appliesTo(boolean isEmbedded) {
+            return isEmbedded ? scope != Scope.MEMBER && this != CUT_COORDINATION && this != MOVE : !needsEmbedded();
+        }
+
+        private boolean needsEmbedded() {
+            return this == RESTORE || this == RESTORE_MEMBER || this == EMPTY_MEMBER || this == REPLACE_MEMBER;
         }
 
         @Override

@@ -12,9 +12,9 @@ import java.util.Set;
 /**
  * Derives rounds of overlapping faults from a seed. In each cycle, every kind starts one round.
  *
- * <p>A round starts with full ISRs and only its first fault may wipe a directory, so every acknowledged record must
- * survive. After the first cycle broker 1 is never restarted, so that leaks accumulate in it. A rolling restart covers
- * the brokers from its target upwards.
+ * <p>A round starts with full ISRs and only its first fault may wipe or restore files, so every acknowledged record
+ * must survive. After the first cycle broker 1 is never restarted, so that leaks accumulate in it. A rolling restart
+ * covers the brokers from its target upwards.
  */
 final class FaultPlan {
     /** The number of brokers, and of coordination members. Both are numbered from 1. */
@@ -56,7 +56,8 @@ final class FaultPlan {
         int target = switch (kind) {
             case FULL_DISK -> SMALL_DISK_BROKER;
             case ROLLING_RESTART -> firstRestartable;
-            case KILL, WIPE -> random.nextInt(firstRestartable, NODES + 1);
+            case KILL, WIPE, RESTORE, RESTORE_MEMBER, EMPTY_MEMBER, REPLACE_MEMBER ->
+                random.nextInt(firstRestartable, NODES + 1);
             default -> random.nextInt(1, NODES + 1);
         };
         int peer = (target + random.nextInt(NODES - 1)) % NODES + 1;
@@ -66,7 +67,7 @@ final class FaultPlan {
     }
 
     private static boolean canOverlap(Fault first, Fault second) {
-        if (second.kind() == Kind.WIPE || second.kind() == Kind.ROLLING_RESTART) {
+        if (second.kind().losesData() || second.kind() == Kind.ROLLING_RESTART) {
             return false;
         }
         Scope scope = second.kind().scope;

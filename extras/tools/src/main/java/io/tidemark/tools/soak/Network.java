@@ -38,6 +38,11 @@ final class Network implements AutoCloseable {
         return Ports.findFree(random);
     }
 
+    /** Returns the first of that many consecutive ports. */
+    int newPorts(int count) {
+        return Ports.findFree(random, count);
+    }
+
     LinkProxy proxyToBroker(int broker, int port) {
         return add(new LinkProxy(newPort(), port, SENDER_INDEX + Integer.BYTES, hello -> link(sender(hello), broker)));
     }

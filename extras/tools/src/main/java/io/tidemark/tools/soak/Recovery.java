@@ -5,6 +5,7 @@ import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
@@ -12,7 +13,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Waits until all brokers are registered, all ISRs are full and every partition acknowledges records. */
+/**
+ * Waits until all brokers are registered, all ISRs are full, all embedded members vote and every partition acknowledges
+ * records.
+ */
 record Recovery(SoakCluster cluster, Admin admin, CheckedLoad load) {
     /** One check is not enough, because a broker's view can be stale. */
     private static final int CONSECUTIVE_CHECKS = 4;
@@ -42,6 +46,17 @@ record Recovery(SoakCluster cluster, Admin admin, CheckedLoad load) {
             ClusterDescription view = admin.describeCluster();
             if (view.brokers().size() < FaultPlan.NODES) {
                 problems.add("a broker is not registered: brokers=" + view.brokers());
+            }
+            if (cluster.service() instanceof EmbeddedMembers) {
+                for (int id : SoakCluster.IDS) {
+                    List<EnsembleMember> members = admin.ensembleMembers(id);
+                    if (members.stream()
+                                    .filter(member -> member.state().isVoting())
+                                    .count()
+                            != FaultPlan.NODES) {
+                        problems.add("broker " + id + " misses a member: members=" + members);
+                    }
+                }
             }
             for (TopicDescription topic : admin.describeTopics()) {
                 for (PartitionDescription partition : topic.partitions()) {

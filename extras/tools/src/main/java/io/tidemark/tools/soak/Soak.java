@@ -35,9 +35,16 @@ final class Soak {
     private final Network network = new Network();
     private @Nullable MemoryDisk disk;
 
+    /** The coordination services to run on. */
+    enum Service {
+        ZK,
+        ETCD,
+        EMBEDDED
+    }
+
     /** The validated command-line options. */
     record Options(
-            Ensemble.Backend backend,
+            Service service,
             Duration duration,
             long seed,
             int rate,
@@ -56,8 +63,12 @@ final class Soak {
     void run() {
         Shutdown hook = Shutdown.onSignal(this::cleanUp);
         try {
-            SoakStores stores = new SoakStores(options.backend(), hasMoves(), launcher, network);
-            SoakCluster cluster = new SoakCluster(stores, options.silenceMaxMs(), launcher, network);
+            SoakService service = switch (options.service()) {
+                case ZK -> new SoakStores(Ensemble.Backend.ZK, hasMoves(), launcher, network);
+                case ETCD -> new SoakStores(Ensemble.Backend.ETCD, hasMoves(), launcher, network);
+                case EMBEDDED -> new EmbeddedMembers(network);
+            };
+            SoakCluster cluster = new SoakCluster(service, options.silenceMaxMs(), launcher, network);
             mountDisk();
             cluster.start();
             report.progress("the cluster has started");
@@ -124,13 +135,14 @@ final class Soak {
         try (Worker first = Worker.named("soak-fault-1");
                 Worker second = Worker.named("soak-fault-2")) {
             for (int round = 1; round == 1 || endNs - Machine.nanoTime() > 0; round++) {
-                load.gaps().clear();
                 List<Worker.Task<Injected>> tasks = new ArrayList<>();
                 for (Fault fault : plan.nextRound()) {
                     if (injector.supports(fault)) {
+                        injector.prepare(fault);
                         tasks.add((tasks.isEmpty() ? first : second).prepare(() -> inject(injector, fault)));
                     }
                 }
+                load.gaps().clear();
                 tasks.forEach(Worker.Task::start);
                 List<Injected> ended = tasks.stream()
                         .map(task -> task.await(Server.TIMEOUT.multipliedBy(FaultPlan.NODES)))

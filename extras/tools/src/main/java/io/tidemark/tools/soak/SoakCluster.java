@@ -3,6 +3,7 @@ package io.tidemark.tools.soak;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.Directories;
@@ -14,7 +15,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /** Three broker processes that advertise the ports of their proxies, and their coordination service. */
 final class SoakCluster {
@@ -24,13 +29,14 @@ final class SoakCluster {
     static final int SPARE = 4;
 
     private final Launcher launcher;
-    private final SoakStores stores;
-    private final List<Server> brokers = new ArrayList<>();
+    private final SoakService service;
+    private final List<Supplier<Server>> factories = new ArrayList<>();
+    private final Map<Integer, Server> brokers = new ConcurrentHashMap<>();
     private final List<String> addresses = new ArrayList<>();
 
-    SoakCluster(SoakStores stores, long silenceMaxMs, Launcher launcher, Network network) {
+    SoakCluster(SoakService service, long silenceMaxMs, Launcher launcher, Network network) {
         this.launcher = launcher;
-        this.stores = stores;
+        this.service = service;
         for (int id = 1; id <= SPARE; id++) {
             int port = network.newPort();
             LinkProxy proxy = network.proxyToBroker(id, port);
@@ -42,9 +48,13 @@ final class SoakCluster {
                     "--set=leader.rebalance.interval.ms=10000",
                     "--set=broker.silence.max.ms=" + silenceMaxMs,
                     "--set=start.timeout.ms=" + Server.TIMEOUT.toMillis());
-            String uri = id == SPARE ? stores.current().uri() : stores.configuredUri(id);
-            brokers.add(launcher.broker(id, dataDirectory(id), uri, port, command));
-            broker(id).setProxies(List.of(proxy));
+            int broker = id;
+            factories.add(() -> {
+                Server server =
+                        launcher.broker(broker, dataDirectory(broker), service.configuredUri(broker), port, command);
+                server.setProxies(List.of(proxy));
+                return server;
+            });
             if (id != SPARE) {
                 addresses.add("127.0.0.1:" + proxy.port());
             }
@@ -52,21 +62,28 @@ final class SoakCluster {
     }
 
     void start() {
-        stores.start();
+        service.start();
         for (int id : IDS) {
-            if (stores.hasMoves()) {
+            if (service.hasMoves()) {
                 Path home = launcher.home(Launcher.brokerName(id));
                 Directories.create(home);
                 String line = Network.ownAddress(id).getHostAddress() + " localhost\n";
                 LocalFiles.write(home.resolve("hosts"), line, "broker's hosts file", "check --directory");
             }
-            broker(id).start();
+            start(id);
         }
         IDS.forEach(id -> broker(id).awaitReady(Server.TIMEOUT));
     }
 
+    /** Starts a process with the URI that applies now. */
+    void start(int id) {
+        Server server = factories.get(id - 1).get();
+        server.start();
+        brokers.put(id, server);
+    }
+
     void restart(int id) {
-        broker(id).start();
+        start(id);
         broker(id).awaitReady(Server.TIMEOUT);
     }
 
@@ -75,20 +92,25 @@ final class SoakCluster {
         Machine.await(
                 "the session of broker " + id + " to expire",
                 Server.TIMEOUT,
-                () -> stores.current()
-                        .check(
-                                stores.current().uri(),
-                                client -> client.get(MetadataKeys.brokerId(id), ReadMode.LINEARIZABLE)
-                                        .thenApply(Optional::isEmpty)),
+                () -> Ensemble.check(
+                        service.uri(),
+                        this::requireNoCrash,
+                        client -> client.get(MetadataKeys.brokerId(id), ReadMode.LINEARIZABLE)
+                                .thenApply(Optional::isEmpty)),
                 () -> "");
     }
 
     Server broker(int id) {
-        return brokers.get(id - 1);
+        return Objects.requireNonNull(brokers.get(id));
     }
 
-    SoakStores stores() {
-        return stores;
+    SoakService service() {
+        return service;
+    }
+
+    /** Returns the place for one backup, which is not on a broker's disk. */
+    Path backupDirectory() {
+        return launcher.home("backup");
     }
 
     Path dataDirectory(int id) {
@@ -112,7 +134,7 @@ final class SoakCluster {
     }
 
     void requireNoCrash() {
-        brokers.forEach(Server::requireNoCrash);
-        stores.requireNoCrash();
+        brokers.values().forEach(Server::requireNoCrash);
+        service.requireNoCrash();
     }
 }

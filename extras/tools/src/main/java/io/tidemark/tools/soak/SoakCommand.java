@@ -2,18 +2,18 @@ package io.tidemark.tools.soak;
 
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.UnitOptions;
-import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Machine;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,8 +31,11 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
 
     private final Class<?> mainClass;
 
-    @Option(names = "--coordination", paramLabel = "zk|etcd", description = "The service to start (default: zk).")
-    private Ensemble.Backend backend = Ensemble.Backend.ZK;
+    @Option(
+            names = "--coordination",
+            paramLabel = "zk|etcd|embedded",
+            description = "The service to start; embedded is ZooKeeper inside the brokers (default: zk).")
+    private Soak.Service service = Soak.Service.ZK;
 
     @Option(
             names = "--minutes",
@@ -51,7 +54,7 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
             names = "--faults",
             paramLabel = "KIND",
             split = ",",
-            description = "The faults to inject (default: all): ${COMPLETION-CANDIDATES}.")
+            description = "The faults to inject (default: all that the service allows): ${COMPLETION-CANDIDATES}.")
     private Set<Fault.Kind> faults = new HashSet<>();
 
     @Option(
@@ -91,7 +94,7 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
         Directories.createEmpty(root);
         SoakReport report = new SoakReport(out());
         String run =
-                "coordination=" + backend.name().toLowerCase(Locale.ROOT) + " minutes=" + minutes + " seed=" + seed;
+                "coordination=" + service.name().toLowerCase(Locale.ROOT) + " minutes=" + minutes + " seed=" + seed;
         report.progress("starting: " + run + " directory=" + root);
         // The limit on the JIT compiler saves CPU time: up to six JVMs share the machine and restart often.
         Launcher launcher =
@@ -120,8 +123,15 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
             throw usageError("the history would not fit in the heap: records=" + records + ", max=" + recordsMax
                     + "; lower --rate or --minutes, or set TIDEMARK_OPTS=-XmxSIZE");
         }
-        Set<Fault.Kind> kinds = faults.isEmpty() ? EnumSet.allOf(Fault.Kind.class) : faults;
+        Set<Fault.Kind> possible = Stream.of(Fault.Kind.values())
+                .filter(kind -> kind.appliesTo(service == Soak.Service.EMBEDDED))
+                .collect(Collectors.toSet());
+        if (!possible.containsAll(faults)) {
+            throw usageError("a fault does not apply to this --coordination: faults=" + faults + "; choose from "
+                    + possible.stream().sorted().toList());
+        }
+        Set<Fault.Kind> kinds = faults.isEmpty() ? possible : faults;
         return new Soak.Options(
-                backend, Duration.ofMillis((long) (minutes * 60_000)), seed, rate, kinds, plants, silenceMaxMs);
+                service, Duration.ofMillis((long) (minutes * 60_000)), seed, rate, kinds, plants, silenceMaxMs);
     }
 }

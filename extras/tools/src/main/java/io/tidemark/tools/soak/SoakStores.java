@@ -19,7 +19,7 @@ import java.util.List;
  * <p>All brokers get the same URI from a move. That URI names {@code localhost}, which each broker resolves to a
  * loopback address of its own, where its proxies listen on the members' ports.
  */
-final class SoakStores {
+final class SoakStores implements SoakService {
     /** Makes a move last long enough for the round's other fault to start in any phase. */
     private static final Duration PHASE_DELAY = Duration.ofMillis(800);
 
@@ -58,16 +58,27 @@ final class SoakStores {
                 : new Ensemble(backend, launcher, FaultPlan.NODES, "--auto-compaction-retention=5m");
     }
 
-    void start() {
+    @Override
+    public void start() {
         ensembles.forEach(Ensemble::start);
     }
 
-    boolean hasMoves() {
+    @Override
+    public boolean hasMoves() {
         return ensembles.size() > 1;
     }
 
-    /** Returns the URI in a broker's configuration. It never changes, so a restarted broker follows the moves. */
-    String configuredUri(int broker) {
+    @Override
+    public String uri() {
+        return current.uri();
+    }
+
+    /** Always names the first service, so a restarted broker follows the moves. */
+    @Override
+    public String configuredUri(int broker) {
+        if (broker == SoakCluster.SPARE) {
+            return ensembles.get(0).uri();
+        }
         return ensembles
                 .get(0)
                 .uri(links.stream().map(proxies -> proxies.get(broker - 1).port()));
@@ -96,7 +107,8 @@ final class SoakStores {
         return MetadataStore.open(ensemble.uri().replace("127.0.0.1", "localhost"), CoordinationConfig.defaults());
     }
 
-    void requireNoCrash() {
+    @Override
+    public void requireNoCrash() {
         ensembles.forEach(Ensemble::requireNoCrash);
     }
 }

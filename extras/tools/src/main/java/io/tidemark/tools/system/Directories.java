@@ -11,6 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,13 @@ public final class Directories {
                             + "; specify a writable location",
                     e);
         }
+    }
+
+    /** Copies a directory tree with Unix's {@code cp}, which unlike the JDK keeps preallocated files sparse. */
+    public static void copySparse(Path source, Path target) {
+        TemporaryChange.apply(
+                        "copy " + source, "cp -Rp \"$1\" \"$2\"", ":", List.of(source.toString(), target.toString()))
+                .close();
     }
 
     /** Deletes a directory tree if it exists. Retries while another process adds files or, on Windows, uses one. */

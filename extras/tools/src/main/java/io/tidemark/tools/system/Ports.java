@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * Finds loopback ports for servers that restart at the same address. The ports are below the ephemeral range, where a
@@ -26,9 +27,15 @@ public final class Ports {
 
     /** Returns a port that was free when it was probed, and never the same one twice in this process. */
     public static int findFree(RandomGenerator random) {
+        return findFree(random, 1);
+    }
+
+    /** Returns the first of that many consecutive ports. */
+    public static int findFree(RandomGenerator random, int count) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             int port = random.nextInt(FIRST_PORT, END_PORT);
-            if (TRIED.add(port) && canBind(InetAddress.getLoopbackAddress(), port)) {
+            if (IntStream.range(port, port + count)
+                    .allMatch(each -> TRIED.add(each) && canBind(InetAddress.getLoopbackAddress(), each))) {
                 return port;
             }
         }

@@ -1,6 +1,7 @@
 package io.tidemark.tools.soak;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -34,11 +35,12 @@ class FaultPlanTest {
                         .limit(ALL.size())
                         .map(round -> round.get(0).kind())
                         .collect(Collectors.toSet()));
-        Set<Kind> restarts = Set.of(Kind.KILL, Kind.WIPE, Kind.ROLLING_RESTART);
+        Set<Kind> restarts = Set.of(Kind.KILL, Kind.ROLLING_RESTART);
         assertTrue(rounds(7).stream()
                 .skip(ALL.size())
                 .flatMap(List::stream)
-                .noneMatch(fault -> restarts.contains(fault.kind()) && fault.target() == 1));
+                .noneMatch(fault ->
+                        (restarts.contains(fault.kind()) || fault.kind().losesData()) && fault.target() == 1));
     }
 
     @Test
@@ -49,7 +51,7 @@ class FaultPlanTest {
                 Fault first = round.get(0);
                 Fault second = round.get(1);
                 assertTrue(second.delay().compareTo(first.duration()) < 0, where);
-                assertNotEquals(Kind.WIPE, second.kind(), where);
+                assertFalse(second.kind().losesData(), where);
                 assertNotEquals(first.target(), first.peer(), where);
                 if (first.kind().scope == second.kind().scope && first.kind() != Kind.ROLLING_RESTART) {
                     assertNotEquals(Fault.Scope.MEMBER, first.kind().scope, where);
