@@ -51,8 +51,8 @@ class InjectedErrorTest {
     private final InjectedError injected = new InjectedError();
 
     static LongStream seeds() {
-        final Long seed = Long.getLong("tidemark.errors.seed");
-        return seed == null ? LongStream.range(0, Long.getLong("tidemark.errors.seeds", 24)) : LongStream.of(seed);
+        final Long seed = Long.getLong("log.errors.seed");
+        return seed == null ? LongStream.range(0, Long.getLong("log.errors.seeds", 24)) : LongStream.of(seed);
     }
 
     private Log open(CleanupPolicy policy) throws Exception {
@@ -92,7 +92,7 @@ class InjectedErrorTest {
     @ParameterizedTest
     @MethodSource("seeds")
     void shouldContinueOrFailAfterAnErrorAtAnyStep(long seed) throws Exception {
-        System.out.println("replay with -Dtidemark.errors.seed=" + seed);
+        System.out.println("replay with -Dlog.errors.seed=" + seed);
         final Random random = new Random(seed * 7919);
         final CleanupPolicy policy = random.nextBoolean() ? CleanupPolicy.DELETE : CleanupPolicy.COMPACT;
         final Error error = random.nextInt(3) > 0 ? new OutOfMemoryError("injected") : new LinkageError("injected");
