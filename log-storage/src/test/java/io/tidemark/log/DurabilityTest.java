@@ -237,7 +237,9 @@ class DurabilityTest {
                 appenders.add(startAppender(log, i, outcomes));
             }
             for (final Thread appender : appenders) {
-                while (appender.isAlive() && appender.getState() != Thread.State.WAITING) {
+                while (appender.isAlive()
+                        && appender.getState() != Thread.State.WAITING
+                        && appender.getState() != Thread.State.BLOCKED) {
                     Thread.onSpinWait();
                 }
             }
