@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -136,6 +137,22 @@ class SalvageTest {
             intact.keySet().removeAll(found.keySet());
             assertEquals(Map.of(), intact, replay);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void shouldNotTrustABaseOffsetThatAnOverwrittenRangeReaches(int fromEnd) throws IOException {
+        final SampleLog sample = new SampleLog(Stop.CLOSE, false, false);
+        final Batch hit = sample.batches().get(sample.batches().size() - fromEnd);
+        final Batch before = sample.batches().get(sample.batches().size() - fromEnd - 1);
+        final Map<String, byte[]> files = new TreeMap<>(sample.files);
+        final byte[] bytes = files.get(hit.file()).clone();
+        Arrays.fill(bytes, hit.position() - 20, hit.position() + 3, (byte) 7);
+        files.put(hit.file(), bytes);
+
+        final Map<Long, String> expected = new TreeMap<>(sample.records);
+        expected.keySet().removeIf(offset -> offset >= before.baseOffset() && offset < hit.nextOffset());
+        assertEquals(expected, salvageAndRead(sample, sample.diskWith(files)));
     }
 
     @Test

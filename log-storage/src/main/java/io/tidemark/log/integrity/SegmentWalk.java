@@ -199,6 +199,9 @@ final class SegmentWalk {
     /** Whether a batch that starts above the expected offset belongs there. */
     private boolean isGapTrue(Frame batch, @Nullable Frame next) throws IOException {
         final long end = batch.baseOffset() + batch.offsets();
+        if ((next == null || next.baseOffset() != end) && isImplausible(batch)) {
+            return false;
+        }
         if (next == null) {
             if (isBroken || (!place.isLast() && end == place.nextBase()) || end == place.flushedOffset()) {
                 return true;
@@ -214,6 +217,12 @@ final class SegmentWalk {
         final long room = third != null ? third.baseOffset() : next.end() == size ? place.nextBase() : Long.MAX_VALUE;
         isNextInDoubt = next.baseOffset() != expected + batch.offsets() && end <= room - next.offsets();
         return false;
+    }
+
+    /** No later segment limits the offsets of the last one, but the bytes before a batch can hold only so many. */
+    private boolean isImplausible(Frame batch) throws IOException {
+        final long gapMax = !isBroken && gaps.mayBeInside() ? Integer.MAX_VALUE : batch.position();
+        return place.isLast() && batch.baseOffset() - Math.max(expected, place.flushedOffset()) > gapMax;
     }
 
     private boolean isAtEnd(Frame batch) throws IOException {
