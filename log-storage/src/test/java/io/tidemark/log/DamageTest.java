@@ -63,18 +63,21 @@ class DamageTest {
         }
         // Nothing reads the content of the reserve.
         final int length = name.startsWith("tidemark.reserve/") ? 1 : bytes.length;
-        final List<Integer> lastBytes = sample.batches().stream()
+        final List<Batch> batches = sample.batches().stream()
                 .filter(batch -> batch.file().equals(name))
-                .map(batch -> batch.position() + batch.size() - 1)
                 .toList();
+        // Every sample raises each epoch and the last base offset. It also cuts the last byte of each batch,
+        // before which a batch in a value can end.
+        final List<Integer> epochBytes = batches.stream().map(batch -> batch.position() + 14).toList();
+        final List<Integer> lastBytes = batches.stream().map(batch -> batch.position() + batch.size() - 1).toList();
+        final int lastBase = batches.isEmpty() ? -1 : batches.get(batches.size() - 1).position() + 3;
         for (int at = 0; at < length; at++) {
             final byte[] changed = bytes.clone();
             final int mask = random.nextBoolean() ? 1 << random.nextInt(8) : random.nextInt(1, 256);
             changed[at] = (byte) (changed[at] ^ mask);
-            if (random.nextInt(SAMPLE_ONE_IN) == 0 || IS_WHOLE) {
+            if (random.nextInt(SAMPLE_ONE_IN) == 0 || IS_WHOLE || epochBytes.contains(at) || at == lastBase) {
                 new Case(sample, name, "byte " + at + " xor " + mask, changed).run(failures);
             }
-            // Without its last byte, a batch can end with the batch that is the value of its record.
             if (random.nextInt(SAMPLE_ONE_IN) == 0 || IS_WHOLE || at == 0 || lastBytes.contains(at)) {
                 new Case(sample, name, "cut at " + at, Arrays.copyOf(bytes, at)).run(failures);
             }
@@ -169,9 +172,7 @@ class DamageTest {
             try {
                 log = SampleLog.open(sample.store(disk), SampleLog.CONFIG);
             } catch (final StorageException e) {
-                assertTrue(
-                        damaged.isEmpty() || damaged.get(damaged.size() - 1).nextOffset() > sample.startOffset,
-                        "deleted records block the open: " + e);
+                assertFalse(damagesOnlyDeletedRecords(), "deleted records block the open: " + e);
                 assertFalse(e.getMessage().matches("(?s).*(replica|empty the).*"), e.getMessage());
                 final Map<String, byte[]> after = SampleLog.read(disk, SampleLog.DIRECTORY);
                 files.forEach((file, bytes) -> assertTrue(
@@ -195,6 +196,12 @@ class DamageTest {
                 }
                 assertEquals(LogConfig.UNLIMITED, log.config().retentionBytes(), "stale settings apply");
             }
+        }
+
+        /** Only the next batch shows where a corrupt one ends, since compaction may have left a gap between them. */
+        private boolean damagesOnlyDeletedRecords() {
+            final int next = damaged.isEmpty() ? batches.size() : batches.indexOf(damaged.get(damaged.size() - 1)) + 1;
+            return next < batches.size() && batches.get(next).baseOffset() <= sample.startOffset;
         }
 
         private boolean damagesRecords() {

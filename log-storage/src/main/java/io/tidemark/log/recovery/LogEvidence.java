@@ -54,7 +54,9 @@ public record LogEvidence(
         }
         // A flush ends with a batch.
         final boolean crossesFlush = previousEnd < flushedOffset && lastOffset >= flushedOffset;
-        return !crossesFlush && (wasCompacted || SegmentGaps.mayBeCopied(logDir.fileSystem(), logDir.directory()));
+        // The only copy appends without gaps, and compaction leaves its active segment alone.
+        final boolean mayBeCompacted = wasCompacted && (!isOnlyCopy || previousEnd < flushedOffset);
+        return !crossesFlush && (mayBeCompacted || SegmentGaps.mayBeCopied(logDir.fileSystem(), logDir.directory()));
     }
 
     /** Whether a truncation marker is left from before the records that it would cut were flushed. */

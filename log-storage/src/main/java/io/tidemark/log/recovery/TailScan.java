@@ -32,6 +32,7 @@ final class TailScan {
 
     private long batchesEnd;
     private int lastEpoch = Log.NO_EPOCH;
+    private int secondLastEpoch = Log.NO_EPOCH;
     private long scannedBytes;
     private boolean areGapsLegal;
 
@@ -115,6 +116,7 @@ final class TailScan {
     private void accept(BatchScanner scanner, FoundSegment segment, IndexBuilder builder) {
         builder.add(scanner.lastOffset(), (int) scanner.position(), scanner.sizeInBytes(), scanner.maxTimestamp());
         epochs = epochs.with(scanner.leaderEpoch(), scanner.baseOffset());
+        secondLastEpoch = lastEpoch;
         lastEpoch = scanner.leaderEpoch();
         endOffset = scanner.lastOffset() + 1;
         batchesEnd = endOffset;
@@ -181,7 +183,7 @@ final class TailScan {
         } else if (evidence.lastStop() == LastStop.CLEAN
                 && sizeBefore(number) + position < evidence.closedSizeBytes()) {
             kind = "corruption in a log that was closed cleanly";
-        } else if (isFollowed(number, file, scanner)) {
+        } else if ((problem != null && followsRaisedEpoch(scanner)) || isFollowed(number, file, scanner)) {
             kind = "corruption followed by other records";
         } else {
             return;
@@ -189,6 +191,14 @@ final class TailScan {
         throw new CorruptLogException(kind + ": file=" + segment.path + ", position=" + position + ", offset="
                 + endOffset + ", recoveryPoint=" + evidence.flushedOffset() + ", problem=" + what
                 + "; nothing was truncated");
+    }
+
+    /** Whether an intact batch continues the log, except for the epoch of its predecessor, which has no checksum. */
+    private boolean followsRaisedEpoch(BatchScanner scanner) {
+        return evidence.isOnlyCopy()
+                && scanner.baseOffset() == endOffset
+                && scanner.leaderEpoch() < lastEpoch
+                && scanner.leaderEpoch() >= Math.max(0, secondLastEpoch);
     }
 
     private long sizeBefore(int number) {
