@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
@@ -54,6 +55,20 @@ class LostThreadTest {
                     cluster.start(leader);
                 }
             }
+        }
+    }
+
+    // A ZooKeeper or etcd client closes itself after an Error on its threads.
+    @Test
+    void shouldFailWhenItsCoordinationClientHasClosed() {
+        try (Cluster cluster = new Cluster(root)) {
+            Broker broker = cluster.start(1);
+
+            cluster.clientOf(1).close();
+
+            Cluster.await("the failure", () -> broker.state().status() == BrokerState.Status.FAILED);
+            String reason = broker.state().reason();
+            assertTrue(reason.startsWith("the coordination client was closed"), reason);
         }
     }
 

@@ -4,6 +4,7 @@ import io.tidemark.conductor.cluster.Backoff;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationClosedException;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.OutcomeUnknownException;
@@ -81,6 +82,9 @@ public final class BrokerSession {
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long PROBE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
+    /** A closed client stays closed, but one attempt may meet the client that a live move has just replaced. */
+    private static final int CLOSED_ATTEMPTS_MAX = 3;
+
     private final Coordination coordination;
     private final CoordinationCalls calls;
     private final BrokerDirectory directory;
@@ -92,6 +96,7 @@ public final class BrokerSession {
     private State state = State.WAITING;
     private long nextAttemptNs;
     private long nowNs;
+    private int closedAttempts;
     /** Set before registering, so that {@link #abandon} covers any registration. */
     private volatile @Nullable Session session;
     /** Accessed only by the watchdog thread. */
@@ -539,6 +544,7 @@ public final class BrokerSession {
     private void registeredAs(Registration now) {
         state = State.REGISTERED;
         hasRegistered = true;
+        closedAttempts = 0;
         backoff.reset();
         registration = now;
         events.registered(now);
@@ -577,6 +583,11 @@ public final class BrokerSession {
 
     private void failed(int current, Throwable failure) {
         if (current != attempt || state == State.CLOSED) {
+            return;
+        }
+        closedAttempts = failure instanceof CoordinationClosedException ? closedAttempts + 1 : 0;
+        if (closedAttempts == CLOSED_ATTEMPTS_MAX) {
+            reject("the coordination client was closed, or has failed and logged the cause: " + failure.getMessage());
             return;
         }
         if (!(failure instanceof SessionExpiredException)) {
