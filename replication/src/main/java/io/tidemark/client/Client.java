@@ -112,6 +112,24 @@ public interface Client extends AutoCloseable {
     }
 
     /**
+     * Returns whether one of the client's threads has failed, which is permanent: every incomplete and later call then
+     * fails with {@link ClientClosedException}. A passing lack of memory or an unreachable cluster is not a failure.
+     * The default method, which serves other implementations, returns false.
+     */
+    default boolean isFailed() {
+        return false;
+    }
+
+    /**
+     * Adds a listener that is called once if the client {@linkplain #isFailed() fails}, after its incomplete calls have
+     * failed, or at once if that has happened. It may close the client and connect another. What it throws is logged.
+     * The default method, which serves other implementations, does nothing.
+     *
+     * @param listener receives an exception whose cause is the failure
+     */
+    default void onFailure(java.util.function.Consumer<ClientClosedException> listener) {}
+
+    /**
      * Calls {@link #close(Duration)} with 5 seconds.
      */
     @Override

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.log.thread.Runner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,17 @@ public interface SendCallback extends OffsetCallback {
     void onDone(@Nullable RecordPosition position, @Nullable TidemarkException failure);
 
     @Override
+    @SuppressWarnings("FunctionalInterfaceMethodChanged") // It still only calls onDone.
     default void onOffset(String topic, int partition, long offset, @Nullable TidemarkException failure) {
-        onDone(failure == null ? new RecordPosition(topic, partition, offset) : null, failure);
+        RecordPosition position = null;
+        while (failure == null && position == null) {
+            try {
+                position = new RecordPosition(topic, partition, offset);
+            } catch (OutOfMemoryError e) {
+                // There is only one call, so it waits until the host has memory again.
+                Runner.pause();
+            }
+        }
+        onDone(position, failure);
     }
 }

@@ -1,17 +1,11 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.transport.NettyTransport;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Runs the client agent. Other threads may call {@link #stop} concurrently.
- *
- * <p>Any other exit is reported to the agent, which fails all pending operations. Agrona's {@code AgentRunner} does not
- * close an agent that threw an {@link Error}, so callers would wait forever.
- */
+/** Starts and stops the thread of a client agent. Other threads may call {@link #stop} concurrently. */
 final class ClientThread {
     private static final Logger LOG = LoggerFactory.getLogger(ClientThread.class);
     private static final long STOP_WAIT_MS = TimeUnit.SECONDS.toMillis(1);
@@ -22,41 +16,13 @@ final class ClientThread {
 
     private ClientThread(ClientAgent agent) {
         this.agent = agent;
-        this.thread = NettyTransport.newThread(agent.roleName(), this::run);
-        thread.setDaemon(true);
+        this.thread = agent.newThread();
     }
 
     static ClientThread start(ClientAgent agent) {
         final ClientThread started = new ClientThread(agent);
         started.thread.start();
         return started;
-    }
-
-    private void run() {
-        try {
-            agent.onStart();
-            while (!agent.isStopping()) {
-                agent.clearInterrupt();
-                agent.idle(agent.doWork());
-            }
-        } catch (Throwable thrown) {
-            failed(thrown);
-        } finally {
-            close();
-        }
-    }
-
-    private void close() {
-        try {
-            agent.onClose();
-        } catch (Throwable thrown) {
-            LOG.error("the client could not be closed cleanly", thrown);
-        }
-    }
-
-    private void failed(Throwable cause) {
-        agent.failed(cause);
-        LOG.error("the client thread failed; close the client and connect again", cause);
     }
 
     /**
@@ -87,9 +53,10 @@ final class ClientThread {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
+        agent.cleanUpIfAbandoned();
     }
 
     boolean hasEnded() {
-        return !thread.isAlive();
+        return !thread.isAlive() && agent.isCleanedUp();
     }
 }

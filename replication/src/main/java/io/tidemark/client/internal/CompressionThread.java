@@ -1,36 +1,37 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.log.thread.Workers;
 import io.tidemark.transport.NettyTransport;
+import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** The thread that compresses a client's batches. It starts on demand, and ends when idle or with the client. */
 final class CompressionThread implements Executor, ClientTask {
-    private static final long IDLE_SECONDS = 10;
+    private static final Duration IDLE_TIME = Duration.ofSeconds(10);
     private static final long STOP_WAIT_MS = 500;
 
+    private final Runner runner =
+            new Runner("tidemark-compression", (group, task, name) -> NettyTransport.newThread(name, task));
     /** The producers submit a task only after the previous one has run out of batches. */
-    private final ThreadPoolExecutor executor =
-            new ThreadPoolExecutor(0, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), this::newThread);
+    private final Workers workers;
 
-    private volatile @Nullable Thread thread;
-
-    private Thread newThread(Runnable work) {
-        final Thread created = NettyTransport.newThread("tidemark-compression", work);
-        created.setDaemon(true);
-        thread = created;
-        return created;
+    CompressionThread(ClientAgent agent) {
+        workers = new Workers(runner, 1, IDLE_TIME, agent::fail);
     }
 
+    /** Repeats the task if it runs out of memory. Any other throwable fails the client. */
     @Override
     public void execute(Runnable task) {
-        executor.execute(task);
+        workers.execute(() -> {
+            while (!runner.attempt(task)) {
+                // The attempt has paused.
+            }
+        });
     }
 
     @Override
@@ -45,8 +46,8 @@ final class CompressionThread implements Executor, ClientTask {
 
     @Override
     public void end(TidemarkException reason) {
-        executor.shutdown();
-        final Thread last = thread;
+        workers.shutDown();
+        final Thread last = workers.thread(0);
         try {
             if (last != null) {
                 last.join(STOP_WAIT_MS);

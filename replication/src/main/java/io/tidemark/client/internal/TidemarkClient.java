@@ -21,6 +21,7 @@ import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.client.internal.consumer.Consumers;
 import io.tidemark.client.internal.producer.HostMemory;
 import io.tidemark.client.internal.producer.Producers;
+import io.tidemark.log.thread.Headroom;
 import io.tidemark.metrics.Metric;
 import io.tidemark.transport.LoginTransport;
 import io.tidemark.transport.PortProbe;
@@ -55,7 +56,7 @@ public final class TidemarkClient implements Client {
     /** Starts the client thread. */
     private TidemarkClient(ClientAgent agent, ClientConfig config) {
         this.agent = agent;
-        final CompressionThread compression = new CompressionThread();
+        final CompressionThread compression = new CompressionThread(agent);
         // Added first, so that it ends after the producers.
         agent.add(compression);
         this.producers = new Producers(agent, compression);
@@ -176,6 +177,16 @@ public final class TidemarkClient implements Client {
         return agent.metrics().snapshot();
     }
 
+    @Override
+    public boolean isFailed() {
+        return agent.isFailed();
+    }
+
+    @Override
+    public void onFailure(java.util.function.Consumer<ClientClosedException> listener) {
+        agent.onFailure(Objects.requireNonNull(listener, "listener"));
+    }
+
     ClientAgent agent() {
         return agent;
     }
@@ -192,13 +203,17 @@ public final class TidemarkClient implements Client {
     @Override
     public void close(Duration timeout) {
         final long timeoutNs = Deadlines.timeoutNs(timeout);
-        if (agent.isOwnThread()) {
+        if (agent.isOwnThread() && !agent.isCleanedUp()) {
             throw new IllegalStateException("the client was closed from a callback: it would deadlock");
         }
-        if (timeoutNs > 0) {
-            drain(List.of(this), timeoutNs);
+        Headroom.requireStack();
+        try {
+            if (timeoutNs > 0) {
+                drain(List.of(this), timeoutNs);
+            }
+        } finally {
+            thread.stop();
         }
-        thread.stop();
     }
 
     /** Closes the producers and then the consumers of several clients, within one default close timeout. */
@@ -209,7 +224,7 @@ public final class TidemarkClient implements Client {
     /** An earlier interrupt, as in a task that is shutting down, must not discard records. A new one ends the wait. */
     private static void drain(List<TidemarkClient> clients, long timeoutNs) {
         final CompletableFuture<?> all = CompletableFuture.allOf(clients.stream()
-                .filter(client -> !client.agent.isOwnThread() && !client.agent.isStopping())
+                .filter(client -> !client.agent.isOwnThread() && !client.agent.isStopping() && !client.isFailed())
                 .map(client -> client.producers.drain().thenCompose(flushed -> client.consumers.drain()))
                 .toArray(CompletableFuture<?>[]::new));
         boolean interrupted = Thread.interrupted();

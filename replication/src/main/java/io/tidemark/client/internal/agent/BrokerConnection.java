@@ -38,7 +38,9 @@ public final class BrokerConnection implements ConnectionHandler {
     private static final long PAUSE_MIN_NS = 20_000_000L;
     private static final long PAUSE_MAX_NS = 1_000_000_000L;
     private static final int CORRELATION_ID_INDEX = 8;
-    private static final String NO_MEMORY = "the client ran out of memory";
+    // Constants, because the first use of a literal allocates.
+    static final String NO_MEMORY = "the client ran out of memory";
+    private static final String RETRY = "a retry";
 
     private enum State {
         IDLE,
@@ -104,10 +106,11 @@ public final class BrokerConnection implements ConnectionHandler {
     public boolean readyOrConnect(long now) {
         nowNs = now;
         if (state == State.IDLE && (!paused || Deadlines.passed(now, retryAtNs))) {
+            failRequests();
+            connection = transport.connect(address.host(), address.port(), connectTimeoutNs, this);
             state = State.CONNECTING;
             authenticationFailure = null;
             retryAtNs = Deadlines.after(now, connectTimeoutNs);
-            connection = transport.connect(address.host(), address.port(), connectTimeoutNs, this);
         }
         return state == State.READY;
     }
@@ -235,6 +238,9 @@ public final class BrokerConnection implements ConnectionHandler {
      */
     void checkDeadlines(long now) {
         nowNs = now;
+        if (state == State.IDLE) {
+            failRequests();
+        }
         if (state == State.CONNECTING && Deadlines.passed(now, retryAtNs)) {
             drop("handshake timed out");
             return;
@@ -315,8 +321,15 @@ public final class BrokerConnection implements ConnectionHandler {
         paused = true;
         retryAtNs = Deadlines.after(nowNs, pauseNs);
         pauseNs = Math.min(PAUSE_MAX_NS, 2 * pauseNs);
-        // If this fails, the requests stay until their deadline.
-        final String text = reason + ": broker=" + address;
+        failRequests();
+    }
+
+    /** Fails the requests of a lost connection. If this runs out of memory, the next check repeats it. */
+    private void failRequests() {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        final String text = lastFailure + ": broker=" + address;
         final List<Waiting> orphans = new ArrayList<>(waiting.values());
         waiting.clear();
         for (int i = 0; i < orphans.size(); i++) {
@@ -329,7 +342,7 @@ public final class BrokerConnection implements ConnectionHandler {
             handler.onLost(reason);
         } catch (OutOfMemoryError e) {
             // A handler schedules its retry before it allocates.
-            failures.log("a retry", e, nowNs);
+            failures.log(RETRY, e, nowNs);
         }
     }
 
@@ -377,6 +390,9 @@ public final class BrokerConnection implements ConnectionHandler {
         } catch (RuntimeException | OutOfMemoryError | InternalError e) {
             notifyLost(request.handler, e instanceof OutOfMemoryError ? NO_MEMORY : "cannot handle the reply: " + e);
             failures.log("a reply", e, nowNs);
+        } catch (Error e) {
+            notifyLost(request.handler, "cannot handle the reply");
+            throw e;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.agent;
 
+import io.tidemark.log.thread.Runner;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.NettyTransport;
 import java.util.List;
@@ -19,6 +20,8 @@ public final class BrokerDiscovery {
     private static final long CLOSE_WAIT_MS = 500;
 
     private final Supplier<List<HostPort>> source;
+    private final Runner runner =
+            new Runner("tidemark-client-discovery", (group, task, name) -> NettyTransport.newThread(name, task));
     private volatile List<HostPort> found = List.of();
     private @Nullable Thread reader;
     private long dueAfterNs = PAUSE_MIN_NS;
@@ -36,14 +39,14 @@ public final class BrokerDiscovery {
             dueAfterNs = PAUSE_MIN_NS;
         } else if (unansweredNs >= dueAfterNs && (reader == null || !reader.isAlive())) {
             dueAfterNs = unansweredNs + Math.min(unansweredNs, PAUSE_MAX_NS);
-            reader = NettyTransport.newThread("tidemark-client-discovery", this::read);
-            reader.setDaemon(true);
+            reader = runner.newThread(this::read, () -> {});
             reader.start();
         }
     }
 
     private void read() {
         try {
+            runner.step();
             found = source.get();
         } catch (Throwable e) {
             if (!Thread.currentThread().isInterrupted()) {

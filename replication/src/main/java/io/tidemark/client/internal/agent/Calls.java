@@ -25,13 +25,17 @@ public final class Calls {
         return !calls.isEmpty();
     }
 
-    void tick(MetadataSnapshot view, long nowNs) {
+    /** Returns the number of calls that have ended, whose results the tasks find in the next cycle. */
+    int tick(MetadataSnapshot view, long nowNs) {
+        int ended = 0;
         // A completing call may add others, which first run in the next cycle.
         for (int i = calls.size() - 1; i >= 0; i--) {
             if (tick(calls.get(i), view, nowNs)) {
                 calls.remove(i);
+                ended++;
             }
         }
+        return ended;
     }
 
     private boolean tick(Call<?> call, MetadataSnapshot view, long nowNs) {
@@ -39,7 +43,7 @@ public final class Calls {
             return call.tick(view, connections, writer, nowNs);
         } catch (OutOfMemoryError e) {
             // A lost request is reported by its connection, so this attempt was not sent.
-            call.retry(ErrorCode.REQUEST_TIMED_OUT, "the client ran out of memory");
+            call.retry(ErrorCode.REQUEST_TIMED_OUT, BrokerConnection.NO_MEMORY);
             throw e;
         } catch (RuntimeException e) {
             // Arguments beyond the limits of the wire format must not stop the client.
@@ -53,8 +57,11 @@ public final class Calls {
     }
 
     void failAll(TidemarkException failure) {
-        final List<Call<?>> ended = List.copyOf(calls);
-        calls.clear();
-        ended.forEach(call -> call.fail(failure));
+        // A failing call may add others.
+        while (!calls.isEmpty()) {
+            final List<Call<?>> ended = List.copyOf(calls);
+            ended.forEach(call -> call.fail(failure));
+            calls.removeIf(call -> call.result().isDone());
+        }
     }
 }

@@ -5,12 +5,16 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.transport.IdleYield;
+import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.Transport;
 import io.tidemark.transport.TransportFactory;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -18,8 +22,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;
@@ -34,9 +40,13 @@ import org.slf4j.LoggerFactory;
  * The client's duty cycle: polls the network, runs application commands, drives its tasks and calls, then
  * flushes once. Application threads interact with it only through {@link #execute}, {@link #wakeUp} and published
  * state.
+ *
+ * <p>A cycle that runs out of memory is repeated, so every step and command must allocate before it changes anything,
+ * or be idempotent. Any other throwable fails the client. {@link #onClose} is repeated in the same way.
  */
 public final class ClientAgent implements Agent, IdleStrategy {
     private static final Logger LOG = LoggerFactory.getLogger(ClientAgent.class);
+    private static final String ROLE = "tidemark-client";
     private static final long PARK_IDLE_NS = 100_000_000L;
     private static final long PARK_BUSY_NS = 10_000_000L;
     private static final long DEADLINES_NS = 20_000_000L;
@@ -44,6 +54,9 @@ public final class ClientAgent implements Agent, IdleStrategy {
 
     /** Queued commands at which each further one delays its caller. */
     private static final int COMMANDS_MAX = 16_384;
+
+    /** About half a minute, after which a command that still lacks memory fails the client. */
+    private static final int COMMAND_ATTEMPTS_MAX = 1500;
 
     private static final long AWAIT_MS = 100;
 
@@ -87,16 +100,23 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private final AtomicInteger progress = new AtomicInteger();
     private final ClientMetrics metrics = new ClientMetrics();
     private final FailureLog failures = new FailureLog();
+    private final Runner runner = new Runner(ROLE, (group, task, name) -> NettyTransport.newThread(name, task));
+    private final Runnable cleanup = this::onClose;
+    private final CompletableFuture<ClientClosedException> failed = new CompletableFuture<>();
+    private final AtomicBoolean isCleanedByCaller = new AtomicBoolean();
+    private volatile boolean isCleanedUp;
     private volatile boolean progressWanted;
     private volatile @Nullable Transport transport;
     private volatile @Nullable Thread thread;
-    private volatile @Nullable TidemarkException ended;
+    private volatile @Nullable ClientClosedException ended;
     private volatile boolean stopping;
     private boolean interruptLogged;
     private boolean hasJustParked;
-    private boolean isInCommand;
+    private boolean wasInterrupted;
+    private @Nullable Runnable running;
+    private int commandAttempts;
     private @Nullable Context context;
-    private @Nullable Throwable failure;
+    private @Nullable Throwable shortage;
     private @Nullable BrokerDiscovery discovery;
     private long deadlinesAtNs;
     private long parkNs = PARK_IDLE_NS;
@@ -135,7 +155,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
 
     @Override
     public String roleName() {
-        return "tidemark-client";
+        return ROLE;
     }
 
     @Override
@@ -161,22 +181,31 @@ public final class ClientAgent implements Agent, IdleStrategy {
     public int doWork() {
         try {
             return cycle();
-        } catch (OutOfMemoryError e) {
-            if (isInCommand) {
-                // It may have been applied in part, and cannot be repeated.
-                throw e;
-            }
-            survive(e);
-            return 0;
         } catch (RuntimeException e) {
             throw new AgentTerminationException(e);
         }
     }
 
-    /** The host may have filled the heap for a moment. Every step of the cycle can be repeated, except a command. */
-    private void survive(OutOfMemoryError cause) {
-        parkNs = PARK_BUSY_NS;
-        failures.log("network or background work", cause, deadlinesAtNs);
+    /** Returns the client's thread, which is not started. */
+    public Thread newThread() {
+        return runner.newThread(this::run, cleanup);
+    }
+
+    private void run() {
+        onStart();
+        while (!stopping && runner.failure() == null) {
+            try {
+                runner.step();
+                clearInterrupt();
+                idle(doWork());
+            } catch (Throwable e) {
+                if (!Runner.isOutOfMemory(e) || commandAttempts >= COMMAND_ATTEMPTS_MAX) {
+                    throw e;
+                }
+                shortage = e;
+                Runner.pause();
+            }
+        }
     }
 
     private int cycle() {
@@ -184,15 +213,11 @@ public final class ClientAgent implements Agent, IdleStrategy {
         final Transport network = transport();
         int work = hasJustParked ? network.pollAfterPark() : network.poll();
         hasJustParked = false;
-        for (int i = 0; i < COMMANDS_PER_CYCLE_MAX; i++) {
-            final Runnable command = commands.poll();
-            if (command == null) {
-                break;
-            }
-            queuedCommands.decrementAndGet();
-            isInCommand = true;
-            command.run();
-            isInCommand = false;
+        for (int i = 0; i < COMMANDS_PER_CYCLE_MAX && takeCommand() != null; i++) {
+            commandAttempts++;
+            Objects.requireNonNull(running).run();
+            running = null;
+            commandAttempts = 0;
             work++;
         }
         final long nowNs = clocks.nanoClock().nanoTime();
@@ -202,8 +227,8 @@ public final class ClientAgent implements Agent, IdleStrategy {
             work += tasks.get(i).tick(nowNs);
             idleNs = Math.min(idleNs, tasks.get(i).idleNs());
         }
-        tickTopicWaits(current, nowNs);
-        current.calls.tick(current.metadata.view(), nowNs);
+        work += tickTopicWaits(current, nowNs);
+        work += current.calls.tick(current.metadata.view(), nowNs);
         if (Deadlines.passed(nowNs, deadlinesAtNs)) {
             deadlinesAtNs = Deadlines.after(nowNs, DEADLINES_NS);
             current.connections.checkDeadlines(nowNs);
@@ -217,10 +242,36 @@ public final class ClientAgent implements Agent, IdleStrategy {
         current.connections.flush();
         final boolean busy = current.calls.isBusy() || !topicWaits.isEmpty();
         parkNs = Math.min(idleNs, busy ? PARK_BUSY_NS : PARK_IDLE_NS);
+        logSurvived(nowNs);
         return work;
     }
 
-    private void tickTopicWaits(Context current, long nowNs) {
+    /** Returns the next command, which stays the next until it has completed. */
+    private @Nullable Runnable takeCommand() {
+        if (running == null) {
+            running = commands.poll();
+            if (running != null) {
+                queuedCommands.decrementAndGet();
+            }
+        }
+        return running;
+    }
+
+    /** Logging allocates, so it waits for the end of a cycle that has succeeded. */
+    private void logSurvived(long nowNs) {
+        if (shortage != null) {
+            failures.log("network or background work", shortage, nowNs);
+            shortage = null;
+        }
+        if (wasInterrupted && !interruptLogged) {
+            LOG.warn("the client's thread was interrupted and ignores it; use Client.close() to stop it");
+            interruptLogged = true;
+        }
+    }
+
+    /** Returns the number of waits that have ended. */
+    private int tickTopicWaits(Context current, long nowNs) {
+        final int before = topicWaits.size();
         topicWaits.removeIf(wait -> wait.tick(current.metadata, cluster, nowNs));
         final TidemarkException rejection =
                 topicWaits.isEmpty() ? null : current.connections.authenticationFailure(null, nowNs);
@@ -228,10 +279,11 @@ public final class ClientAgent implements Agent, IdleStrategy {
             topicWaits.forEach(wait -> wait.result().completeExceptionally(rejection));
             topicWaits.clear();
         }
+        return before - topicWaits.size();
     }
 
     public boolean hasCommands() {
-        return !commands.isEmpty();
+        return running != null || !commands.isEmpty();
     }
 
     @Override
@@ -251,8 +303,6 @@ public final class ClientAgent implements Agent, IdleStrategy {
         try {
             transport().park(parkNs);
             hasJustParked = true;
-        } catch (OutOfMemoryError e) {
-            survive(e);
         } catch (RuntimeException e) {
             throw new AgentTerminationException(e);
         }
@@ -263,9 +313,54 @@ public final class ClientAgent implements Agent, IdleStrategy {
         // Each cycle determines the next wait.
     }
 
-    /** Records a fatal error; {@link #onClose()} follows. Client thread only. */
-    public void failed(Throwable cause) {
-        failure = cause;
+    /** Fails the client, from any of its threads. Needs no memory. */
+    public void fail(Throwable cause) {
+        runner.fail(cause);
+        wakeUp();
+    }
+
+    /** Thread-safe. */
+    public boolean isFailed() {
+        return runner.failure() != null;
+    }
+
+    /** Throws if the client has failed, also before its thread has had the memory to fail the waiters. Thread-safe. */
+    public void checkNotFailed() {
+        if (isFailed()) {
+            cleanUpIfAbandoned();
+            throw whyClosed();
+        }
+    }
+
+    /** Fails what the client's thread has left, if that has ended because its cleanup kept failing. Thread-safe. */
+    public void cleanUpIfAbandoned() {
+        if (!isCleanedUp && isFailed() && !runner.isAlive()) {
+            Headroom.requireStack();
+            if (isCleanedByCaller.compareAndSet(false, true)) {
+                try {
+                    onClose();
+                } finally {
+                    isCleanedByCaller.set(false);
+                }
+            }
+        }
+    }
+
+    /** See {@link io.tidemark.client.Client#onFailure}. Thread-safe. */
+    public void onFailure(Consumer<ClientClosedException> listener) {
+        final var unused = failed.thenAccept(reason -> {
+            try {
+                listener.accept(reason);
+            } catch (Throwable e) {
+                LOG.warn("a client's failure listener threw", e);
+            }
+        });
+        cleanUpIfAbandoned();
+    }
+
+    /** Whether the agent has ended and has released all waiters. Thread-safe. */
+    public boolean isCleanedUp() {
+        return isCleanedUp;
     }
 
     /** Asks the client's thread to end. Thread-safe. */
@@ -288,14 +383,15 @@ public final class ClientAgent implements Agent, IdleStrategy {
             progressWanted = false;
             progress.incrementAndGet();
         }
-        if (Thread.currentThread().isInterrupted() && !stopping && Thread.interrupted() && !interruptLogged) {
-            interruptLogged = true;
-            LOG.warn("the client's thread was interrupted and ignores it; use Client.close() to stop it");
-        }
+        wasInterrupted |= Thread.currentThread().isInterrupted() && !stopping && Thread.interrupted();
     }
 
-    private TidemarkException whyClosed() {
-        final Throwable cause = failure;
+    private ClientClosedException whyClosed() {
+        final ClientClosedException known = ended;
+        final Throwable cause = runner.failure();
+        if (known != null) {
+            return known;
+        }
         return cause == null
                 ? new ClientClosedException("the client is closed")
                 : new ClientClosedException(
@@ -304,12 +400,17 @@ public final class ClientAgent implements Agent, IdleStrategy {
 
     @Override
     public void onClose() {
-        final TidemarkException reason = whyClosed();
+        final ClientClosedException reason = whyClosed();
         ended = reason;
         final Context current = context;
         started.completeExceptionally(reason);
-        if (current != null) {
-            drainCommands();
+        // Producers and calls that are still queued must be failed too.
+        while (current != null && takeCommand() != null) {
+            if (commandAttempts++ <= 2 * COMMAND_ATTEMPTS_MAX) {
+                finish(Objects.requireNonNull(running));
+            }
+            running = null;
+            commandAttempts = 0;
         }
         for (int i = tasks.size() - 1; i >= 0; i--) {
             final ClientTask task = tasks.get(i);
@@ -318,31 +419,30 @@ public final class ClientAgent implements Agent, IdleStrategy {
         topicWaits.forEach(wait -> wait.result().completeExceptionally(reason));
         if (current != null) {
             current.calls.failAll(reason);
-            current.connections.dropAll("the client is closed");
+            finish(() -> current.connections.dropAll("the client is closed"));
         }
         if (discovery != null) {
             finish(discovery::close);
         }
         final Transport network = transport;
         if (network != null) {
-            network.close();
+            finish(network::close);
+        }
+        isCleanedUp = true;
+        if (reason.getCause() != null && !failed.isDone()) {
+            finish(() -> LOG.error("the client thread failed; close the client and connect again", reason.getCause()));
+            failed.complete(reason);
         }
     }
 
-    /** Producers and calls that are still queued must be failed too. */
-    private void drainCommands() {
-        Runnable command = commands.poll();
-        while (command != null) {
-            finish(command);
-            command = commands.poll();
-        }
-    }
-
-    /** Runs one shutdown step. After an error any step may fail, and the rest must still run. */
+    /** Runs one shutdown step. Rethrows a lack of memory, so that it is repeated; the rest must run after any other. */
     public static void finish(Runnable ending) {
         try {
             ending.run();
         } catch (Throwable e) {
+            if (Runner.isOutOfMemory(e)) {
+                throw e;
+            }
             LOG.error("failed to close a client component", e);
         }
     }
@@ -368,11 +468,15 @@ public final class ClientAgent implements Agent, IdleStrategy {
         return started.join().metadata.view();
     }
 
-    /** Wakes the client thread. Thread-safe. */
+    /** Wakes the client thread, and never throws, because the caller has already published its work. Thread-safe. */
     public void wakeUp() {
         final Transport current = transport;
         if (current != null) {
-            current.wakeUp();
+            try {
+                current.wakeUp();
+            } catch (VirtualMachineError e) {
+                // The thread never parks for long.
+            }
         }
     }
 
@@ -382,11 +486,13 @@ public final class ClientAgent implements Agent, IdleStrategy {
     }
 
     /**
-     * Queues a short, non-blocking command for the client thread. Thread-safe.
+     * Queues a short, non-blocking command for the client thread, which repeats it if it runs out of memory. If this
+     * throws, the command does not run. Thread-safe.
      *
-     * @throws ClientClosedException if the client is closed, in which case the command does not run
+     * @throws ClientClosedException if the client is closed
      */
     public void execute(Runnable command) {
+        Headroom.requireStack();
         checkOpen();
         if (queuedCommands.get() >= COMMANDS_MAX && !isOwnThread()) {
             // A longer wait could deadlock with a callback.
@@ -423,6 +529,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
     }
 
     private void checkOpen() {
+        checkNotFailed();
         final TidemarkException reason = ended;
         if (reason != null) {
             throw reason;
@@ -454,9 +561,8 @@ public final class ClientAgent implements Agent, IdleStrategy {
             try {
                 return future.get(AWAIT_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                final TidemarkException reason = ended;
-                if (reason != null && !future.isDone()) {
-                    throw reason;
+                if (!future.isDone()) {
+                    checkOpen();
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -522,6 +628,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
                 done.get(AWAIT_MS, TimeUnit.MILLISECONDS);
                 return;
             } catch (TimeoutException e) {
+                cleanUpIfAbandoned();
                 final int latest = progress.get();
                 stalledMs = latest == seen ? stalledMs + AWAIT_MS : 0;
                 seen = latest;

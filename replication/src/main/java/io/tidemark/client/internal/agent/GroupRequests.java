@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupRequests {
     private static final int METADATA_BYTES_MAX = 4096;
+    /** More than the lookups that follow a request can take. */
+    private static final long PREPARE_EXTRA_NS = 3 * EpochSearch.TIMEOUT_NS;
 
     /** Receives the outcome of a queued request. The failure is null if the reply's code is NONE. */
     public interface Callback {
@@ -50,13 +52,14 @@ public final class GroupRequests {
     private final String group;
     private final ClientAgent.Context context;
     private final CoordinatorRoute route;
-    private final ArrayDeque<Queued> queue = new ArrayDeque<>();
+    private final ArrayDeque<Queued> queue = new SafeDeque<>();
     /** The call for the head of the queue. */
     private @Nullable GroupCall call;
 
     /** The computation of the offsets for the head of the queue. */
     private @Nullable CompletableFuture<List<GroupOffset>> preparing;
 
+    private long preparedByNs;
     private @Nullable TidemarkException ended;
 
     public GroupRequests(String group, ClientAgent.Context context) {
@@ -135,19 +138,31 @@ public final class GroupRequests {
                 call = start(head.request, 0);
                 return;
             }
-            final CompletableFuture<List<GroupOffset>> offsets = preparing == null ? head.offsets.get() : preparing;
-            preparing = offsets.isDone() ? null : offsets;
-            if (preparing != null) {
+            final long nowNs = context.clock().nanoTime();
+            if (preparing == null) {
+                preparing = head.offsets.get();
+                preparedByNs = Deadlines.after(Deadlines.after(nowNs, context.requestTimeoutNs()), PREPARE_EXTRA_NS);
+            }
+            final CompletableFuture<List<GroupOffset>> offsets = preparing;
+            if (!offsets.isDone() && !Deadlines.passed(nowNs, preparedByNs)) {
                 return;
+            }
+            if (!offsets.isDone()) {
+                // A stage of a future that completes while the heap is full can be lost.
+                offsets.completeExceptionally(
+                        new TidemarkException(ErrorCode.REQUEST_TIMED_OUT, "timed out looking up the offsets", null));
             }
             if (offsets.isCompletedExceptionally()) {
                 final GroupReply reply = replyOf(offsets.thenApply(unused -> GroupReply.OK));
-                queue.remove().finish(reply, new TidemarkException(reply.code(), describe(reply), null));
+                head.finish(reply, new TidemarkException(reply.code(), describe(reply), null));
+                queue.remove();
             } else if (offsets.join().isEmpty()) {
-                queue.remove().finish(GroupReply.OK, null);
+                head.finish(GroupReply.OK, null);
+                queue.remove();
             } else {
                 call = start(new GroupRequest.Commit(group, commit.member(), offsets.join()), 0);
             }
+            preparing = null;
         }
     }
 
@@ -217,7 +232,8 @@ public final class GroupRequests {
         ended = reason;
         call = null;
         while (!queue.isEmpty()) {
-            queue.remove().finish(GroupReply.of(reason.reason(), ""), reason.withUnknownOutcome());
+            queue.getFirst().finish(GroupReply.of(reason.reason(), ""), reason.withUnknownOutcome());
+            queue.remove();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
+import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.RecordsLostException;
@@ -95,15 +96,25 @@ final class Assignment {
             final AssignedPartition known = partitions.get(name);
             next.put(name, known != null ? known : create(name));
         }
+        final List<AssignedPartition> removed = new ArrayList<>();
         partitions.forEach((name, partition) -> {
             if (!next.containsKey(name)) {
-                // The new generation discards its chunks and its failure.
-                partition.seek(AssignedPartition.NO_POSITION);
+                removed.add(partition);
             }
         });
-        partitions = next;
         final List<AssignedPartition> replacement = List.copyOf(next.values());
-        agent.execute(() -> fetcher.assign(replacement));
+        try {
+            // First, so that an error changes the assignment on neither thread.
+            agent.execute(() -> fetcher.assign(replacement));
+        } catch (ClientClosedException e) {
+            partitions = next;
+            throw e;
+        }
+        partitions = next;
+        for (int i = 0; i < removed.size(); i++) {
+            // The new generation discards its chunks and its failure.
+            removed.get(i).seek(AssignedPartition.NO_POSITION);
+        }
     }
 
     /** Returns an immutable set. */

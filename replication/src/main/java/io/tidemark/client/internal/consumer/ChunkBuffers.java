@@ -44,8 +44,13 @@ final class ChunkBuffers {
 
     synchronized void recycle(byte[] array) {
         if (freeBytes + array.length <= bytesMax) {
-            free.computeIfAbsent(array.length, capacity -> new ArrayDeque<>()).addLast(array);
-            freeBytes += array.length;
+            try {
+                free.computeIfAbsent(array.length, capacity -> new ArrayDeque<>())
+                        .addLast(array);
+                freeBytes += array.length;
+            } catch (OutOfMemoryError e) {
+                clear();
+            }
         }
     }
 

@@ -5,20 +5,22 @@ import io.tidemark.client.internal.agent.Deadlines;
 import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Passes chunks from the client thread to the consumer thread. The {@link PrefetchShare} bounds it.
- * The lock is used only to block an idle consumer.
+ * Signals take no lock and need no memory.
  */
 final class ChunkQueue implements Iterable<FetchedChunk> {
+    /** After this long, a waiting consumer checks that the client has not failed. */
+    private static final long CHECK_NS = 1_000_000_000L;
+
     private final Queue<FetchedChunk> chunks = new ConcurrentLinkedQueue<>();
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
-    private long signals;
+    private final AtomicLong signals = new AtomicLong();
+    private volatile @Nullable Thread waiter;
     private volatile boolean deliveryStopped;
     private volatile @Nullable TidemarkException ended;
 
@@ -38,43 +40,30 @@ final class ChunkQueue implements Iterable<FetchedChunk> {
 
     /** Wakes the consumer if it waits. */
     void signal() {
-        lock.lock();
-        try {
-            signals++;
-            changed.signalAll();
-        } finally {
-            lock.unlock();
-        }
+        signals.incrementAndGet();
+        LockSupport.unpark(waiter);
     }
 
     /** Returns the signal count. Read it before checking the awaited condition. */
     long signals() {
-        lock.lock();
-        try {
-            return signals;
-        } finally {
-            lock.unlock();
-        }
+        return signals.get();
     }
 
-    /** Waits until the signal count exceeds {@code seen}. Returns false on timeout. Consumer thread only. */
+    /**
+     * Waits until the signal count exceeds {@code seen}, or for a second. Returns false at the deadline or after an
+     * interrupt. Consumer thread only.
+     */
     boolean await(long seen, NanoClock clock, long deadlineNs) {
-        lock.lock();
+        waiter = Thread.currentThread();
         try {
-            while (signals == seen) {
-                final long leftNs = Deadlines.left(clock.nanoTime(), deadlineNs);
-                if (leftNs == 0) {
-                    return false;
-                }
-                changed.awaitNanos(leftNs);
+            if (signals.get() == seen) {
+                LockSupport.parkNanos(this, Math.min(CHECK_NS, Deadlines.left(clock.nanoTime(), deadlineNs)));
             }
-            return true;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
         } finally {
-            lock.unlock();
+            waiter = null;
         }
+        return signals.get() != seen
+                || (!Thread.currentThread().isInterrupted() && !Deadlines.passed(clock.nanoTime(), deadlineNs));
     }
 
     /** Makes a poll stop after the current record, or stop waiting, and check the consumer's state. Thread-safe. */
@@ -107,8 +96,8 @@ final class ChunkQueue implements Iterable<FetchedChunk> {
         if (ended == null) {
             ended = reason;
         }
-        chunks.forEach(FetchedChunk::release);
         stopDelivery();
+        chunks.forEach(FetchedChunk::release);
     }
 
     boolean isOpen() {

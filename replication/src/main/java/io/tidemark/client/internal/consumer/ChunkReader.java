@@ -77,8 +77,12 @@ final class ChunkReader {
                 assignment.refetch(chunk.source(), chunk.topicId());
                 remove(queue, chunk);
             } else if (failure != null && deliveredCount == 0 && !mustStop(chunk)) {
+                // Removed last, so that a lack of memory does not lose the failure of a partition that has stopped.
+                final boolean isReset = reset(chunk.source(), failure);
                 remove(queue, chunk);
-                resetOrThrow(chunk.source(), failure);
+                if (!isReset) {
+                    throw failure;
+                }
             } else if (failure == null && deliver(chunk, handler)) {
                 remove(queue, chunk);
                 chunksRead++;
@@ -97,7 +101,8 @@ final class ChunkReader {
         }
     }
 
-    private void resetOrThrow(AssignedPartition partition, TidemarkException failure) {
+    /** Returns false if the poll must throw the failure. */
+    private boolean reset(AssignedPartition partition, TidemarkException failure) {
         final OffsetReset policy = config.autoOffsetReset();
         final boolean resets = policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST;
         if (resets && failure instanceof OffsetOutOfRangeException) {
@@ -111,16 +116,17 @@ final class ChunkReader {
             assignment.seek(partition, lost.fromOffset());
         } else if (failure instanceof AuthenticationException || failure instanceof AuthorizationException) {
             // The fetcher reports it again for as long as it lasts.
-            throw failure;
+            return false;
         } else {
             partition.failure(failure);
             failed.add(partition);
-            throw failure;
+            return false;
         }
         LOG.warn(
                 "the consumer reset its position: autoOffsetReset={}, cause={}",
                 policy,
                 LogText.escape(failure.getMessage()));
+        return true;
     }
 
     /** Returns whether {@link #repeatFailure} would throw. */

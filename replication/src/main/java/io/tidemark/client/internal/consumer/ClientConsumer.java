@@ -13,6 +13,7 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Headroom;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;
@@ -382,16 +383,17 @@ final class ClientConsumer implements Consumer {
     @Override
     public List<ConsumedRecord> poll(Duration timeout) {
         final RecordList list = new RecordList(chunks, fetcher.share().budget());
+        final List<ConsumedRecord> records = list.records();
         try {
             poll(timeout, list);
         } catch (Throwable e) {
-            if (list.records().isEmpty()) {
+            if (records.isEmpty()) {
                 throw e;
             }
             // The positions are already past these records, so they must reach the caller.
             deferredFailure = e;
         }
-        return list.records();
+        return records;
     }
 
     private void throwDeferredFailure() {
@@ -409,8 +411,10 @@ final class ClientConsumer implements Consumer {
         if (polling) {
             throw new IllegalStateException("poll was called from a handler or listener, or by two threads at once");
         }
-        polling = true;
+        // A poll that has begun must be able to release what it holds.
+        Headroom.requireStack();
         lastPoller = Thread.currentThread();
+        polling = true;
         try {
             chunks.checkOpen();
             throwDeferredFailure();
@@ -473,6 +477,7 @@ final class ClientConsumer implements Consumer {
     }
 
     private void close(boolean mayCommit) {
+        Headroom.requireStack();
         if (closed.getAndSet(true)) {
             return;
         }

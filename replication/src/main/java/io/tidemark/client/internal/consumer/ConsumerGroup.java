@@ -125,22 +125,27 @@ final class ConsumerGroup {
     }
 
     private void joinAgain() {
-        mustJoin = false;
         final int number = ++join;
         final Set<String> subscribed = topics;
         // The listener may have unsubscribed.
         if (!subscribed.isEmpty()) {
             context.agent().execute(() -> member.join(number, subscribed));
         }
+        mustJoin = false;
     }
 
     private void apply(GroupMember.Event event) {
         if (event instanceof GroupMember.Assigned assigned) {
+            // The event is gone, so after an error only another join provides the assignment.
+            final boolean hadToJoin = mustJoin;
+            mustJoin = true;
             membership = assigned.member();
             assignment.replace(assigned.partitions());
             assignment.names().forEach(name -> assignment.get(name).pause(pausedBeforeRebalance.contains(name)));
             pausedBeforeRebalance = Set.of();
-            listener.onPartitionsAssigned(assignment.names());
+            final Set<TopicPartition> names = assignment.names();
+            mustJoin = hadToJoin;
+            listener.onPartitionsAssigned(names);
             return;
         }
         mustJoin = true;

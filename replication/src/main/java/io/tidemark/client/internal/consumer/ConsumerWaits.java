@@ -42,6 +42,7 @@ final class ConsumerWaits {
     /** Throws if the consumer is closed or woken up. */
     void check() {
         chunks.checkOpen();
+        context.agent().checkNotFailed();
         if (clearWakeup()) {
             throw new WakeupException();
         }

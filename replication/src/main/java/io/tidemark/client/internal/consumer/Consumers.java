@@ -8,7 +8,6 @@ import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -19,7 +18,7 @@ import java.util.concurrent.Semaphore;
  */
 public final class Consumers implements ClientTask {
     private final ClientAgent agent;
-    private final List<ClientConsumer> open = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<ClientConsumer> open = new CopyOnWriteArrayList<>();
     private final PrefetchBudget prefetch;
     private final Semaphore commitMemory = new Semaphore(GroupCommits.MEMORY_BYTES);
     private long idleNs;
@@ -36,7 +35,7 @@ public final class Consumers implements ClientTask {
         final ClientConsumer consumer =
                 new ClientConsumer(config, agent.started().join(), prefetch, commitMemory);
         agent.execute(() -> {
-            open.add(consumer);
+            open.addIfAbsent(consumer);
             prefetch.add(consumer.fetcher().share());
         });
         return consumer;

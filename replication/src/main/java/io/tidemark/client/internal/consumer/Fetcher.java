@@ -27,6 +27,7 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -72,6 +73,7 @@ final class Fetcher {
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final RecordBatch batch = new RecordBatch();
+    private final List<EndSearch> searches = new ArrayList<>();
     private volatile List<AssignedPartition> partitions = List.of();
     private long nowNs;
     private long detachAtNs;
@@ -134,6 +136,11 @@ final class Fetcher {
             warnings.warnIfStalled(partitions, maxWaitNs, now);
         }
         reservations.expire(now);
+        for (int i = searches.size() - 1; i >= 0; i--) {
+            if (finish(searches.get(i))) {
+                searches.remove(i);
+            }
+        }
         final List<AssignedPartition> all = partitions;
         final int first = turn < all.size() ? turn : 0;
         isBlocked = false;
@@ -348,15 +355,33 @@ final class Fetcher {
     private void startAtEnd(AssignedPartition partition, long offset) {
         final int generation = partition.fetchGeneration();
         final CompletableFuture<Integer> search = EpochSearch.epochBefore(context, partition.name(), offset);
+        searches.add(new EndSearch(
+                partition, generation, offset, search, Deadlines.after(nowNs, 2 * EpochSearch.TIMEOUT_NS)));
         partition.fetchBegun();
-        final var unused = search.thenAccept(epoch -> {
-            if (partition.fetchEnded(generation)) {
-                partition.fetchedEpochs().clear();
-                startAt(partition, offset, epoch);
-                partition.fetchLacksEpoch(false);
-                partition.fetchHasBacklog(false);
-            }
-        });
+    }
+
+    private record EndSearch(
+            AssignedPartition partition, int generation, long offset, CompletableFuture<Integer> epoch, long dueNs) {}
+
+    /** A stage of a future that completes while the heap is full can be lost, so the search also has a deadline. */
+    private boolean finish(EndSearch search) {
+        if (!search.epoch.isDone() && !Deadlines.passed(nowNs, search.dueNs)) {
+            return false;
+        }
+        final AssignedPartition partition = search.partition;
+        if (partition.fetchGeneration() == search.generation) {
+            partition.fetchedEpochs().clear();
+            startAt(
+                    partition,
+                    search.offset,
+                    search.epoch.isCompletedExceptionally()
+                            ? FetchedEpochs.NO_EPOCH
+                            : search.epoch.getNow(FetchedEpochs.NO_EPOCH));
+            partition.fetchLacksEpoch(false);
+            partition.fetchHasBacklog(false);
+        }
+        partition.fetchEnded(search.generation);
+        return true;
     }
 
     private void onOffsets(AssignedPartition partition, Frame frame) {

@@ -10,7 +10,7 @@ import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.wire.ErrorCode;
+import io.tidemark.log.thread.Headroom;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -97,26 +97,30 @@ final class GroupCommits {
         }
         final CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> result = new CompletableFuture<>();
         final int bytes = bytesOf(commit);
+        final Runnable release = () -> {
+            memory.release(bytes);
+            incomplete.decrementAndGet();
+        };
+        final var unused = result.whenComplete((offsets, failure) -> release.run());
+        Headroom.requireStack();
         if (!reserve(bytes)) {
             return CompletableFuture.failedFuture(
                     new BackPressureException("too many commits are waiting for their coordinator: group="
                             + requests.group() + ", commits=" + incomplete.get()
                             + "; this one was not sent; commit less often, or wait for the results"));
         }
-        final var unused = result.whenComplete((offsets, failure) -> {
-            memory.release(bytes);
-            incomplete.decrementAndGet();
-        });
-        context.agent().execute(() -> {
-            try {
-                enqueue(commit, reported, result);
-            } catch (TidemarkException e) {
-                result.completeExceptionally(e);
-            } catch (OutOfMemoryError e) {
-                result.completeExceptionally(new TidemarkException(
-                        ErrorCode.INTERNAL, "the client ran out of memory: group=" + requests.group(), e, true));
-            }
-        });
+        try {
+            context.agent().execute(() -> {
+                try {
+                    enqueue(commit, reported, result);
+                } catch (TidemarkException e) {
+                    result.completeExceptionally(e);
+                }
+            });
+        } catch (RuntimeException | Error e) {
+            release.run();
+            throw e;
+        }
         return result;
     }
 

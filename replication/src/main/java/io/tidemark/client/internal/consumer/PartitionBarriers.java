@@ -5,6 +5,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.BarrierCall;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayDeque;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * that began before it was sent. Client thread only.
  */
 final class PartitionBarriers {
-    /** One caller's barrier. It gets exactly one outcome. */
+    /** One caller's barrier. It gets exactly one outcome, which is repeated if it runs out of memory. */
     interface Waiter {
         long deadlineNs();
 
@@ -28,7 +29,7 @@ final class PartitionBarriers {
 
     private final TopicPartition name;
     private final ClientAgent.Context context;
-    private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
+    private final ArrayDeque<Waiter> waiters = new SafeDeque<>();
     private @Nullable CompletableFuture<TopicDescription> lookup;
     private @Nullable BarrierCall call;
     /** How many of the oldest waiters the request in flight covers. */
@@ -50,8 +51,9 @@ final class PartitionBarriers {
             call = null;
         }
         while (!waiters.isEmpty() && Deadlines.passed(nowNs, waiters.getFirst().deadlineNs())) {
+            waiters.getFirst().fail(timeout());
+            waiters.removeFirst();
             covered = Math.max(0, covered - 1);
-            waiters.removeFirst().fail(timeout());
         }
         if (call == null && !waiters.isEmpty() && isPartitionKnown()) {
             context.metadata().add(name.topic());
@@ -72,8 +74,9 @@ final class PartitionBarriers {
             return;
         }
         while (covered > 0) {
+            waiters.getFirst().complete(name, endOffset);
+            waiters.removeFirst();
             covered--;
-            waiters.removeFirst().complete(name, endOffset);
         }
     }
 
@@ -124,7 +127,8 @@ final class PartitionBarriers {
         }
         covered = 0;
         while (!waiters.isEmpty()) {
-            waiters.removeFirst().fail(cause);
+            waiters.getFirst().fail(cause);
+            waiters.removeFirst();
         }
     }
 }

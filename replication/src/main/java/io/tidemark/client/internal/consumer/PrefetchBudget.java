@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
+import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.metrics.internal.Counter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class PrefetchBudget {
     private final long limitBytes;
     private final ChunkBuffers buffers;
     private final List<PrefetchShare> shares = new ArrayList<>();
-    private final ArrayDeque<PrefetchShare> queue = new ArrayDeque<>();
+    private final ArrayDeque<PrefetchShare> queue = new SafeDeque<>();
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicLong evictedInUseBytes = new AtomicLong();
     private final AtomicLong decoderBytes = new AtomicLong();

@@ -5,6 +5,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Headroom;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +45,7 @@ final class ReadBarriers {
 
     CompletableFuture<Map<TopicPartition, Long>> start(Collection<TopicPartition> partitions) {
         final Barrier barrier = new Barrier(partitions);
+        Headroom.requireStack();
         if (!room.tryAcquire(barrier.missing)) {
             return CompletableFuture.failedFuture(new BackPressureException(
                     "too many read barriers are incomplete: max=" + WAITING_MAX + "; wait for earlier ones"));
@@ -53,20 +55,27 @@ final class ReadBarriers {
         } catch (TidemarkException closed) {
             room.release(barrier.offsets.size());
             barrier.result.completeExceptionally(closed);
+        } catch (Error e) {
+            room.release(barrier.offsets.size());
+            throw e;
         }
         return barrier.result;
     }
 
     private void add(Barrier barrier) {
         if (ended != null) {
-            room.release(barrier.missing);
             barrier.result.completeExceptionally(ended);
+            room.release(barrier.missing);
         } else if (barrier.missing == 0) {
             barrier.result.complete(barrier.offsets);
         } else {
+            int index = 0;
             for (TopicPartition name : barrier.offsets.keySet()) {
-                waiting.computeIfAbsent(name, key -> new PartitionBarriers(key, context))
-                        .add(barrier);
+                if (index++ == barrier.added) {
+                    waiting.computeIfAbsent(name, key -> new PartitionBarriers(key, context))
+                            .add(barrier);
+                    barrier.added++;
+                }
             }
         }
     }
@@ -89,6 +98,8 @@ final class ReadBarriers {
         private final Map<TopicPartition, Long> offsets = new LinkedHashMap<>(2);
         private final long deadlineNs = Deadlines.after(context.clock().nanoTime(), context.requestTimeoutNs());
         private int missing;
+        /** The partitions in which it waits, so that {@link #add} can be repeated. */
+        private int added;
 
         Barrier(Collection<TopicPartition> partitions) {
             List.copyOf(partitions).forEach(name -> offsets.put(name, -1L));
@@ -102,18 +113,19 @@ final class ReadBarriers {
 
         @Override
         public void complete(TopicPartition partition, long endOffset) {
-            room.release();
             offsets.put(partition, endOffset);
-            if (--missing == 0) {
+            if (missing == 1) {
                 result.complete(offsets);
                 context.agent().clearInterrupt();
             }
+            missing--;
+            room.release();
         }
 
         @Override
         public void fail(Throwable cause) {
-            room.release();
             result.completeExceptionally(cause);
+            room.release();
             context.agent().clearInterrupt();
         }
     }

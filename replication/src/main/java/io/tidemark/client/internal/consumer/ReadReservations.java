@@ -2,6 +2,7 @@ package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.agent.SafeDeque;
 import java.util.ArrayDeque;
 
 /**
@@ -13,7 +14,7 @@ final class ReadReservations {
     private static final long EXPIRY_NS = 500_000_000L;
 
     private final PrefetchShare share;
-    private final ArrayDeque<Reservation> expiring = new ArrayDeque<>();
+    private final ArrayDeque<Reservation> expiring = new SafeDeque<>();
 
     ReadReservations(PrefetchShare share) {
         this.share = share;

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.producer;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.tidemark.log.thread.Headroom;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -14,19 +15,25 @@ final class AppendLock {
     private static final int YIELDS = 8;
     private static final long PARK_NS = 20_000;
 
-    private final AtomicBoolean locked = new AtomicBoolean();
+    private static final AtomicIntegerFieldUpdater<AppendLock> STATE =
+            AtomicIntegerFieldUpdater.newUpdater(AppendLock.class, "state");
+
+    /** 1 while locked. A holder that has no stack left for {@link #unlock} stores 0. */
+    volatile int state;
+
     private final ReentrantLock poller = new ReentrantLock();
 
     /** For the client thread, which must not wait behind thousands of senders. */
     void lock() {
-        if (!locked.compareAndSet(false, true) && !spin()) {
+        if (!STATE.compareAndSet(this, 0, 1) && !spin()) {
             poll();
         }
     }
 
     /** Like {@link #lock}, but only one waiter polls, so that any number of them leave the CPU to the holder. */
     void lockAmongMany() {
-        if (!locked.compareAndSet(false, true) && !spin()) {
+        if (!STATE.compareAndSet(this, 0, 1) && !spin()) {
+            Headroom.requireStack();
             poller.lock();
             try {
                 lock();
@@ -37,7 +44,7 @@ final class AppendLock {
     }
 
     private boolean tryLock() {
-        return !locked.get() && locked.compareAndSet(false, true);
+        return state == 0 && STATE.compareAndSet(this, 0, 1);
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // The holder may be waiting for this core.
@@ -69,6 +76,6 @@ final class AppendLock {
     }
 
     void unlock() {
-        locked.setRelease(false);
+        STATE.lazySet(this, 0);
     }
 }

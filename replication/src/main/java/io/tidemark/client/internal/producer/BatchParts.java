@@ -58,6 +58,10 @@ final class BatchParts {
         }
     }
 
+    int recordCount() {
+        return offsets.length;
+    }
+
     int openCount() {
         return open.cardinality();
     }

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.producer;
 
 import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.metrics.internal.Counter;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -24,8 +25,8 @@ final class BatchPool {
 
     private final BatchSizes sizes;
     private final long capacityBytes;
-    private final List<ArrayDeque<ProducerBatch>> free;
-    private final ArrayDeque<Thread> waiters = new ArrayDeque<>();
+    private final List<SafeDeque<ProducerBatch>> free;
+    private final ArrayDeque<Thread> waiters = new SafeDeque<>();
     private final HostMemory host;
     private final double callbacksPerByte;
     private final Counter usedBytes = new Counter();
@@ -44,7 +45,7 @@ final class BatchPool {
         this.host = host;
         this.capacityBytes = sizes.bufferBytes();
         this.lowAboveBytes = capacityBytes / 2;
-        this.free = Stream.generate(() -> new ArrayDeque<ProducerBatch>())
+        this.free = Stream.generate(() -> new SafeDeque<ProducerBatch>())
                 .limit(sizes.count())
                 .toList();
         this.callbacksPerByte = (double) host.callbacksMax() / Math.max(CALLBACK_SPREAD_BYTES, capacityBytes);
@@ -206,8 +207,12 @@ final class BatchPool {
         if (closed || index < 0) {
             batch.free();
         } else {
-            freeBytes += batch.capacity();
-            free.get(index).addFirst(batch);
+            try {
+                free.get(index).addFirst(batch);
+                freeBytes += batch.capacity();
+            } catch (OutOfMemoryError e) {
+                batch.free();
+            }
             freeAbove(capacityBytes - usedBytes.get());
         }
     }

@@ -23,6 +23,7 @@ import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.client.internal.agent.TopicNames;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordHeaders;
+import io.tidemark.log.thread.Headroom;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.security.ResourceType;
@@ -98,6 +99,11 @@ final class ClientProducer implements Producer {
     /** Returns the sender, which only the client thread may use. */
     Sender sender() {
         return sender;
+    }
+
+    /** Returns the amount of work done. Client thread only. */
+    int tick(long nowNs) {
+        return deferred.tick() + conditional.tick() + sender.tick(nowNs);
     }
 
     void addMetrics(SnapshotBuilder snapshot) {
@@ -269,11 +275,15 @@ final class ClientProducer implements Producer {
         final PartitionQueue queue = route(topic, partition, key, keyHash, bytes, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes);
+            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
             try {
                 batch.append(timestamp, key, value, headers);
             } finally {
-                endAppend(queue, callback, key != null);
+                try {
+                    endAppend(queue);
+                } catch (Throwable noStack) {
+                    queue.lock.state = 0;
+                }
             }
         }
     }
@@ -295,11 +305,15 @@ final class ClientProducer implements Producer {
         final PartitionQueue queue = route(topic, partition, key, keyHash, bytes, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes);
+            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
             try {
                 batch.appendBuffers(timestamp, key, value, headers);
             } finally {
-                endAppend(queue, callback, key != null);
+                try {
+                    endAppend(queue);
+                } catch (Throwable noStack) {
+                    queue.lock.state = 0;
+                }
             }
         }
     }
@@ -321,11 +335,15 @@ final class ClientProducer implements Producer {
         final PartitionQueue queue = route(topic, partition, key, keyHash, bytes, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes);
+            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
             try {
                 batch.appendBuffers(timestamp, key, value, headers);
             } finally {
-                endAppend(queue, callback, key != null);
+                try {
+                    endAppend(queue);
+                } catch (Throwable noStack) {
+                    queue.lock.state = 0;
+                }
             }
         }
     }
@@ -342,11 +360,15 @@ final class ClientProducer implements Producer {
         final PartitionQueue queue = route(topic, partition, null, NO_HASH, bytes, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes);
+            final BatchBuilder batch = beginAppend(queue, bytes, callback, false);
             try {
                 batch.append(timestamp, value, index, length);
             } finally {
-                endAppend(queue, callback, false);
+                try {
+                    endAppend(queue);
+                } catch (Throwable noStack) {
+                    queue.lock.state = 0;
+                }
             }
         }
     }
@@ -358,14 +380,18 @@ final class ClientProducer implements Producer {
         final PartitionQueue queue = route(record.topic(), partition, key, keyHash, bytes, callback);
         if (queue != null) {
             final long timestamp = record.timestamp() != null ? record.timestamp() : epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes);
+            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
             try {
                 batch.append(timestamp, key, record.value(), record.headers());
                 if (record.timestamp() != null) {
                     queue.onOwnTimestamp(timestamp);
                 }
             } finally {
-                endAppend(queue, callback, key != null);
+                try {
+                    endAppend(queue);
+                } catch (Throwable noStack) {
+                    queue.lock.state = 0;
+                }
             }
         }
     }
@@ -461,14 +487,15 @@ final class ClientProducer implements Producer {
     }
 
     /** Waits for memory if necessary. Returns with the queue locked until {@link #endAppend}. */
-    private BatchBuilder beginAppend(PartitionQueue queue, int contentBytes) {
-        final BatchBuilder batch = queue.beginAppend(contentBytes, clock);
-        return batch != null ? batch : awaitAppend(queue, contentBytes);
+    private BatchBuilder beginAppend(PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey) {
+        final BatchBuilder batch = queue.beginAppend(contentBytes, callback, hasKey, clock);
+        return batch != null ? batch : awaitAppend(queue, contentBytes, callback, hasKey);
     }
 
-    private BatchBuilder awaitAppend(PartitionQueue queue, int contentBytes) {
+    private BatchBuilder awaitAppend(PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey) {
+        Headroom.requireStack();
         try {
-            final BatchBuilder batch = agent.isOwnThread() ? null : awaitTurn(queue, contentBytes);
+            final BatchBuilder batch = agent.isOwnThread() ? null : awaitTurn(queue, contentBytes, callback, hasKey);
             if (batch != null) {
                 return batch;
             }
@@ -488,7 +515,9 @@ final class ClientProducer implements Producer {
     }
 
     /** The senders of a partition wait in order, and only the first waits at the pool. Returns null on timeout. */
-    private @Nullable BatchBuilder awaitTurn(PartitionQueue queue, int contentBytes) throws InterruptedException {
+    private @Nullable BatchBuilder awaitTurn(
+            PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey)
+            throws InterruptedException {
         final long deadlineNs = Deadlines.after(clock.nanoTime(), blockTimeoutNs);
         boolean hasTurn = false;
         queue.addWaiter();
@@ -496,7 +525,7 @@ final class ClientProducer implements Producer {
             hasTurn = queue.turn().tryLock(blockTimeoutNs, TimeUnit.NANOSECONDS);
             while (hasTurn) {
                 checkOpen();
-                final BatchBuilder batch = queue.beginAppend(contentBytes, clock);
+                final BatchBuilder batch = queue.beginAppend(contentBytes, callback, hasKey, clock);
                 if (batch != null) {
                     return batch;
                 }
@@ -519,13 +548,15 @@ final class ClientProducer implements Producer {
         }
     }
 
-    private void endAppend(PartitionQueue queue, OffsetCallback callback, boolean hasKey) {
-        if (queue.endAppend(callback, hasKey)) {
+    /** Throws only if there is no stack for the unlock, which the caller must then do without a call. */
+    private void endAppend(PartitionQueue queue) {
+        if (queue.endAppend()) {
             sender.onNewBatch(queue);
         }
     }
 
     private void checkOpen() {
+        agent.checkNotFailed();
         if (closed) {
             throw closedException();
         }
@@ -552,6 +583,7 @@ final class ClientProducer implements Producer {
         if (agent.isOwnThread()) {
             throw new IllegalStateException("flush called from a callback: it would deadlock");
         }
+        Headroom.requireStack();
         deferred.awaitAll();
         conditional.flush();
         final List<PartitionQueue> queues = new ArrayList<>();
@@ -560,13 +592,16 @@ final class ClientProducer implements Producer {
         for (int i = 0; i < targets.length; i++) {
             targets[i] = queues.get(i).appendedCount();
         }
-        sender.flushers().incrementAndGet();
-        agent.wakeUp();
         flushLock.lock();
         try {
+            sender.flushers().incrementAndGet();
+            agent.wakeUp();
             for (int i = 0; i < targets.length; i++) {
-                while (queues.get(i).completedCount() - targets[i] < 0 && ended == null) {
-                    completed.await();
+                while (queues.get(i).completedCount() - targets[i] < 0 && !finished.isDone()) {
+                    // A signal can be lost while the heap is full.
+                    if (!completed.await(1, TimeUnit.SECONDS)) {
+                        agent.cleanUpIfAbandoned();
+                    }
                 }
             }
         } catch (InterruptedException e) {
@@ -614,6 +649,7 @@ final class ClientProducer implements Producer {
     @Override
     public void close(Duration timeout) {
         final long timeoutNs = Deadlines.timeoutNs(timeout);
+        Headroom.requireStack();
         beginClose(timeoutNs);
         if (agent.isOwnThread()) {
             return;
@@ -648,12 +684,12 @@ final class ClientProducer implements Producer {
         if (!closed) {
             return false;
         }
-        if (sender.isIdle() && isFlushed()) {
+        if (ended != null || (sender.isIdle() && isFlushed())) {
             end(closedException());
         } else if (Deadlines.passed(clock.nanoTime(), closeDeadlineNs)) {
             end(new ClientClosedException("the producer is closed; its close timeout ended incomplete sends"));
         }
-        return ended != null;
+        return finished.isDone();
     }
 
     private boolean isFlushed() {
@@ -662,11 +698,9 @@ final class ClientProducer implements Producer {
                 && allQueues().stream().allMatch(queue -> queue.completedCount() == queue.appendedCount());
     }
 
-    /** Fails all incomplete sends. Client thread only. */
-    void end(TidemarkException failure) {
-        if (ended != null) {
-            return;
-        }
+    /** Fails all incomplete sends. Can be repeated. Client thread only. */
+    void end(TidemarkException reason) {
+        final TidemarkException failure = Objects.requireNonNullElse(ended, reason);
         closed = true;
         ended = failure;
         // First, so that a queue that a concurrent send creates from now on gets no batch.

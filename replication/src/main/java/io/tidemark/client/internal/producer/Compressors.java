@@ -1,8 +1,10 @@
 package io.tidemark.client.internal.producer;
 
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Compression;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
@@ -18,11 +20,14 @@ final class Compressors {
     /** One batch up to this size per cycle is compressed on the client thread, which is faster than a handover. */
     private static final int INLINE_BYTES_MAX = 2048;
 
+    /** About two seconds. A batch that is too large for the heap must not hold up the others for longer. */
+    private static final int ATTEMPTS_MAX = 100;
+
     private final Executor executor;
     private final Runnable onDone;
     private final Map<Compression, Codec> codecs = new EnumMap<>(Compression.class);
     /** The sources that have jobs. */
-    private final ArrayDeque<Source> turns = new ArrayDeque<>();
+    private final ArrayDeque<Source> turns = new SafeDeque<>();
 
     private boolean isDraining;
     private @Nullable Job running;
@@ -63,7 +68,8 @@ final class Compressors {
         mayRunInline = true;
     }
 
-    private synchronized void enqueue(Job job) {
+    /** Returns false if there is no memory or thread for the job. */
+    private synchronized boolean enqueue(Job job) {
         try {
             if (!isDraining) {
                 executor.execute(this::drain);
@@ -73,22 +79,23 @@ final class Compressors {
                 turns.addLast(job.source);
             }
             job.source.jobs.addLast(job);
-        } catch (RuntimeException | OutOfMemoryError e) {
-            job.source.jobs.remove(job);
+        } catch (RuntimeException e) {
             job.failure = e;
             job.isDone = true;
+        } catch (OutOfMemoryError e) {
+            return false;
         }
+        return true;
     }
 
+    /** Can be repeated. */
     private void drain() {
         for (Job job = next(); job != null; job = next()) {
-            job.run(job.source.codec.background);
-            try {
-                finish(job);
-                onDone.run();
-            } catch (OutOfMemoryError e) {
-                // The client thread also finds the result when its timer is due.
+            for (int i = 1; !job.run(job.source.codec.background) && i < ATTEMPTS_MAX; i++) {
+                Runner.pause();
             }
+            finish(job);
+            onDone.run();
         }
     }
 
@@ -119,7 +126,7 @@ final class Compressors {
     /** One producer's jobs, which run in order. */
     final class Source {
         private final Codec codec;
-        private final ArrayDeque<Job> jobs = new ArrayDeque<>();
+        private final ArrayDeque<Job> jobs = new SafeDeque<>();
 
         private Source(Codec codec) {
             this.codec = codec;
@@ -130,10 +137,11 @@ final class Compressors {
             final Job job = new Job(this, batch);
             if (mayRunInline && batch.length() <= INLINE_BYTES_MAX) {
                 mayRunInline = false;
+                job.isDone = job.run(codec.inline);
+            }
+            if (!job.isDone && !enqueue(job)) {
                 job.run(codec.inline);
                 job.isDone = true;
-            } else {
-                enqueue(job);
             }
             return job;
         }
@@ -152,11 +160,15 @@ final class Compressors {
             this.batch = batch;
         }
 
-        private void run(BatchBuilder codec) {
+        /** Returns false if it ran out of memory, which leaves the batch unchanged. */
+        private boolean run(BatchBuilder codec) {
             try {
                 batch.compressionOf(codec).build(-1, (short) -1, -1);
+                failure = null;
+                return true;
             } catch (Throwable e) {
                 failure = e;
+                return !Runner.isOutOfMemory(e);
             }
         }
 

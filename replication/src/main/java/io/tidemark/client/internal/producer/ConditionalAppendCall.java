@@ -74,6 +74,10 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
         compression = job;
     }
 
+    boolean hasCompression() {
+        return compression != null;
+    }
+
     /** Runs an action as soon as no other thread compresses the batch of the completed call. */
     void release(Runnable releaseMemory) {
         if (compression == null) {

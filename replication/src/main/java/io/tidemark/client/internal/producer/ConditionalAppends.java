@@ -10,18 +10,22 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientMetrics;
 import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.log.thread.Headroom;
 import io.tidemark.wire.ErrorCode;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +44,7 @@ final class ConditionalAppends {
     private final ProducerIdentity identity = new ProducerIdentity(true);
     private final Map<Target, Partition> partitions = new HashMap<>();
     private final Set<Append> incomplete = ConcurrentHashMap.newKeySet();
+    private final List<Partition> active = new ArrayList<>();
     private final int memoryBytes;
     private final Semaphore memory;
     private volatile @Nullable TidemarkException ended;
@@ -53,10 +58,13 @@ final class ConditionalAppends {
             int bytes,
             long createdNs,
             CompletableFuture<RecordPosition> result,
+            AtomicBoolean isReleased,
             CountDownLatch done) {}
 
     private static final class Partition {
-        private final ArrayDeque<ConditionalAppendCall> queue = new ArrayDeque<>();
+        private final SafeDeque<Append> queue = new SafeDeque<>();
+        private boolean isActive;
+        private boolean isFirstStarted;
         private int nextSequence;
     }
 
@@ -78,6 +86,7 @@ final class ConditionalAppends {
     /** Thread-safe. */
     CompletableFuture<RecordPosition> add(
             String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
+        Headroom.requireStack();
         final int batchBytes = ConditionalBatch.check(topic, partition, condition, records);
         // While the JVM is short of direct memory, an append waits until it is the only one.
         final int bytes = host.mayAllocate(memoryBytes - memory.availablePermits(), batchBytes)
@@ -102,6 +111,11 @@ final class ConditionalAppends {
             context.agent().execute(() -> enqueue(append));
         } catch (TidemarkException closed) {
             complete(append, null, closed);
+        } catch (Error e) {
+            incomplete.remove(append);
+            append.done.countDown();
+            memory.release(bytes);
+            throw e;
         }
         return append.result;
     }
@@ -111,7 +125,8 @@ final class ConditionalAppends {
         final long deadlineNs = Deadlines.after(nowNs, Deadlines.durationNs(config.deliveryTimeout()));
         final ConditionalAppendCall call =
                 new ConditionalAppendCall(batch, identity, context, deadlineNs, config.retries());
-        return new Append(batch, call, bytes, nowNs, new SendFuture(context.agent()), new CountDownLatch(1));
+        return new Append(
+                batch, call, bytes, nowNs, new SendFuture(context.agent()), new AtomicBoolean(), new CountDownLatch(1));
     }
 
     private boolean reserve(int bytes) {
@@ -134,42 +149,74 @@ final class ConditionalAppends {
         }
         final Partition partition =
                 partitions.computeIfAbsent(new Target(batch.topic(), batch.partition()), key -> new Partition());
-        if (compression != null) {
+        if (compression != null && !append.call.hasCompression()) {
             append.call.compression(compression.submit(batch.builder()));
         }
+        if (!partition.isActive) {
+            active.add(partition);
+            partition.isActive = true;
+        }
+        partition.queue.addLast(append);
         append.call.sequence(partition.nextSequence);
         partition.nextSequence = (partition.nextSequence + batch.builder().recordCount()) & Integer.MAX_VALUE;
-        partition.queue.addLast(append.call);
-        var unused = append.call.result().whenComplete((position, failure) -> {
-            partition.queue.removeFirst();
-            if (ended == null && !partition.queue.isEmpty()) {
-                context.calls().add(partition.queue.getFirst());
-                context.agent().wakeUp();
+    }
+
+    /** Completes the appends whose calls have ended, starts the next ones, and returns the number completed. */
+    int tick() {
+        int count = 0;
+        for (int i = active.size() - 1; i >= 0; i--) {
+            final Partition partition = active.get(i);
+            while (!partition.queue.isEmpty()
+                    && partition.queue.getFirst().call.result().isDone()) {
+                complete(partition.queue.getFirst());
+                partition.queue.removeFirst();
+                partition.isFirstStarted = false;
+                context.agent().clearInterrupt();
+                count++;
             }
-            complete(append, position, failure);
-            context.agent().clearInterrupt();
-        });
-        if (partition.queue.size() == 1) {
-            context.calls().add(append.call);
+            if (partition.queue.isEmpty()) {
+                active.remove(i).isActive = false;
+            } else if (!partition.isFirstStarted) {
+                context.calls().add(partition.queue.getFirst().call);
+                partition.isFirstStarted = true;
+            }
+        }
+        return count;
+    }
+
+    private void complete(Append append) {
+        try {
+            complete(append, append.call.result().join(), null);
+        } catch (CompletionException e) {
+            complete(append, null, e.getCause());
         }
     }
 
+    /** Can be repeated. */
     private void complete(Append append, @Nullable RecordPosition position, @Nullable Throwable failure) {
-        final ClientMetrics metrics = context.agent().metrics();
-        final int records = append.batch.builder().recordCount();
-        final int length = append.batch.builder().length();
-        append.call.release(() -> {
-            append.batch.free();
-            memory.release(append.bytes);
-        });
-        if (failure == null) {
-            metrics.onSent(records, length, context.clock().nanoTime() - append.createdNs);
-            append.result.complete(Objects.requireNonNull(position));
-        } else {
-            final Throwable outcome = append.call.withOutcome(failure);
-            if (!isUnmetCondition(outcome)) {
+        final Throwable outcome = failure == null ? null : append.call.withOutcome(failure);
+        if (!append.isReleased.get()) {
+            final ClientMetrics metrics = context.agent().metrics();
+            final int records = append.batch.builder().recordCount();
+            final int length = append.batch.builder().length();
+            final Runnable release = () -> {
+                try {
+                    append.batch.free();
+                } finally {
+                    memory.release(append.bytes);
+                }
+            };
+            append.isReleased.set(true);
+            append.call.release(release);
+            if (outcome == null) {
+                metrics.onSent(records, length, context.clock().nanoTime() - append.createdNs);
+            } else if (!isUnmetCondition(outcome)) {
                 metrics.onSendFailed(records);
             }
+        }
+        if (outcome == null) {
+            append.result.complete(Objects.requireNonNull(position));
+        } else {
             append.result.completeExceptionally(outcome);
         }
         incomplete.remove(append);
@@ -187,7 +234,9 @@ final class ConditionalAppends {
     void flush() {
         try {
             for (Append append : List.copyOf(incomplete)) {
-                append.done.await();
+                while (!append.done.await(1, TimeUnit.SECONDS)) {
+                    context.agent().cleanUpIfAbandoned();
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -202,6 +251,7 @@ final class ConditionalAppends {
 
     void failAll(TidemarkException failure) {
         ended = failure;
-        partitions.values().forEach(partition -> List.copyOf(partition.queue).forEach(call -> call.fail(failure)));
+        active.forEach(partition -> partition.queue.forEach(append -> append.call.fail(failure)));
+        tick();
     }
 }

@@ -6,10 +6,10 @@ import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -33,10 +33,21 @@ final class DeferredSends {
     private final ClientAgent agent;
     private final long bytesMax;
     private final long timeoutNs;
-    private final Map<String, CompletableFuture<?>> lastByTopic = new ConcurrentHashMap<>();
-    private final Map<Long, CompletableFuture<?>> lookups = new LinkedHashMap<>();
-    private long nextId;
+    private final Map<String, Topic> topics = new ConcurrentHashMap<>();
     private long bytes;
+
+    private record Send(
+            int partition,
+            int bytes,
+            OffsetCallback callback,
+            Runnable append,
+            CompletableFuture<?> lookup,
+            CompletableFuture<Boolean> done) {}
+
+    private static final class Topic {
+        private final SafeDeque<Send> sends = new SafeDeque<>();
+        private volatile @Nullable Send last;
+    }
 
     DeferredSends(ClientAgent agent, long bytesMax, long timeoutNs) {
         this.agent = agent;
@@ -45,24 +56,25 @@ final class DeferredSends {
     }
 
     boolean isEmpty() {
-        return lastByTopic.isEmpty();
+        return topics.isEmpty();
     }
 
     boolean has(String topic) {
-        return lastByTopic.containsKey(topic);
+        return topics.containsKey(topic);
     }
 
     /** Waits until the topic's deferred sends are appended or failed. */
     void await(String topic) {
-        final CompletableFuture<?> last = lastByTopic.get(topic);
+        final Topic waiting = topics.get(topic);
+        final Send last = waiting == null ? null : waiting.last;
         if (last != null) {
-            agent.await(last);
+            agent.await(last.done);
         }
     }
 
     void awaitAll() {
         try {
-            List.copyOf(lastByTopic.keySet()).forEach(this::await);
+            List.copyOf(topics.keySet()).forEach(this::await);
         } catch (TidemarkException e) {
             throw e.withUnknownOutcome();
         }
@@ -76,37 +88,68 @@ final class DeferredSends {
                     + bytesMax + "; the record was not sent");
         }
         final CompletableFuture<?> lookup = agent.lookUp(topic, partition, timeoutNs);
-        final long id = nextId++;
-        lookups.put(id, lookup);
-        bytes += contentBytes + OVERHEAD_BYTES;
-        final CompletableFuture<?> done = CompletableFuture.allOf(lastByTopic.getOrDefault(topic, lookup), lookup)
-                .handle((ignored, failure) -> {
-                    lookups.remove(id);
-                    bytes -= contentBytes + OVERHEAD_BYTES;
-                    try {
-                        lookup.join();
-                        final int count = agent.view().partitionCount(topic);
-                        if (partition >= count) {
-                            throw new UnknownTopicException(TopicQueues.noSuchPartition(topic, partition, count));
-                        }
-                        append.run();
-                    } catch (Throwable e) {
-                        fail(topic, callback, e instanceof CompletionException ? e.getCause() : e);
-                    }
-                    return true;
-                });
-        lastByTopic.put(topic, done);
-        var unused = done.thenRun(() -> lastByTopic.remove(topic, done));
+        final Send send =
+                new Send(partition, contentBytes + OVERHEAD_BYTES, callback, append, lookup, new CompletableFuture<>());
+        final Topic waiting = topics.computeIfAbsent(topic, name -> new Topic());
+        waiting.sends.addLast(send);
+        waiting.last = send;
+        bytes += send.bytes;
+    }
+
+    /** Appends or fails the sends whose lookup has ended, and returns their number. */
+    int tick() {
+        return topics.isEmpty() ? 0 : settle(null);
     }
 
     void failAll(TidemarkException failure) {
-        List.copyOf(lookups.values()).forEach(lookup -> lookup.completeExceptionally(failure));
+        settle(failure);
     }
 
-    private void fail(String topic, OffsetCallback callback, @Nullable Throwable cause) {
-        final TidemarkException failure = cause instanceof TidemarkException known
-                ? known
-                : new TidemarkException(ErrorCode.INTERNAL, "the record was not sent: topic=" + topic, cause);
+    private int settle(@Nullable TidemarkException ended) {
+        int count = 0;
+        for (Map.Entry<String, Topic> topic : topics.entrySet()) {
+            final SafeDeque<Send> sends = topic.getValue().sends;
+            // A callback may add more, which wait for the next cycle.
+            for (int left = sends.size();
+                    left > 0 && (ended != null || sends.getFirst().lookup.isDone());
+                    left--) {
+                final Send send = sends.getFirst();
+                final TidemarkException failure = ended == null ? append(topic.getKey(), send) : ended;
+                sends.removeFirst();
+                bytes -= send.bytes;
+                try {
+                    if (failure != null) {
+                        fail(topic.getKey(), send.callback, failure);
+                    }
+                } finally {
+                    send.done.complete(true);
+                }
+                count++;
+            }
+        }
+        topics.values().removeIf(topic -> topic.sends.isEmpty());
+        return count;
+    }
+
+    /** Returns why the record was not appended, or null. */
+    private @Nullable TidemarkException append(String topic, Send send) {
+        try {
+            send.lookup.join();
+            final int count = agent.view().partitionCount(topic);
+            if (send.partition >= count) {
+                return new UnknownTopicException(TopicQueues.noSuchPartition(topic, send.partition, count));
+            }
+            send.append.run();
+            return null;
+        } catch (Throwable e) {
+            final Throwable cause = e instanceof CompletionException ? e.getCause() : e;
+            return cause instanceof TidemarkException known
+                    ? known
+                    : new TidemarkException(ErrorCode.INTERNAL, "the record was not sent: topic=" + topic, cause);
+        }
+    }
+
+    private void fail(String topic, OffsetCallback callback, TidemarkException failure) {
         // Back pressure is counted where it is thrown.
         agent.metrics().onSendFailed(failure instanceof BackPressureException ? 0 : 1);
         try {

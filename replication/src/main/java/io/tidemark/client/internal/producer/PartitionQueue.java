@@ -5,7 +5,9 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.LeaderRoute;
 import io.tidemark.client.internal.agent.Metadata;
+import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.thread.Headroom;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,16 +40,20 @@ final class PartitionQueue {
     private final long deliveryTimeoutNs;
     private final AtomicLong heldBytes = new AtomicLong();
 
-    private final AppendLock lock = new AppendLock();
+    final AppendLock lock = new AppendLock();
     private final ReentrantLock turn = new ReentrantLock(true);
     private final AtomicInteger waiters = new AtomicInteger();
-    private final ArrayDeque<ProducerBatch> ready = new ArrayDeque<>();
+    private final ArrayDeque<ProducerBatch> ready = new SafeDeque<>();
     private @Nullable ProducerBatch open;
     /** Whether the open batch has passed the ordinary size, so that it need not wait for more records. */
     private boolean isOpenFull;
 
     private int previousBytes;
-    private long appendedCount;
+    /** Whether the open batch was begun for the record that is being appended. */
+    private boolean isOpenNew;
+    /** The records of all batches before the open one. */
+    private long closedCount;
+
     private boolean closed;
 
     /** Whether there is an open or ready batch. Written under the lock; the sender reads it without locking. */
@@ -102,12 +108,13 @@ final class PartitionQueue {
      * Locks the queue and finds room for one record. Thread-safe.
      *
      * @param contentBytes size of key, value and headers
+     * @param callback of the record; dropped if no record is appended
      * @param clock read only when a batch is begun
      * @return the builder to append the record to, after which {@link #endAppend} must be called in any case; null,
      *     with the queue unlocked, if there is no memory or the queue is closed
      */
     @Nullable
-    BatchBuilder beginAppend(int contentBytes, NanoClock clock) {
+    BatchBuilder beginAppend(int contentBytes, OffsetCallback callback, boolean hasKey, NanoClock clock) {
         BatchBuilder builder = null;
         lock.lockAmongMany();
         try {
@@ -118,17 +125,19 @@ final class PartitionQueue {
             if (batch == null || !batch.hasRoomFor(contentBytes)) {
                 batch = makeRoom(contentBytes, clock);
             }
-            builder = batch == null ? null : batch.beginAppend();
+            builder = batch == null ? null : batch.beginAppend(callback, hasKey);
             return builder;
         } finally {
             if (builder == null) {
-                lock.unlock();
+                lock.state = 0;
             }
         }
     }
 
     /** Enlarges the open batch, or else begins the next. Returns null if there is no memory. */
     private @Nullable ProducerBatch makeRoom(int contentBytes, NanoClock clock) {
+        // Also for the rest of this send, which must hand a new batch to the sender.
+        Headroom.requireStack();
         final int ordinaryBytes = pool.sizes().fillBytes(topicBytesMax, 1);
         final int bytesMax = pool.sizes().fillBytes(topicBytesMax, growth());
         int bytes = open == null ? Integer.MAX_VALUE : open.bytesNeededFor(contentBytes);
@@ -179,12 +188,14 @@ final class PartitionQueue {
         if (batch != null) {
             batch.begin(nowNs, Deadlines.after(nowNs, deliveryTimeoutNs));
             hold(batch.capacity());
+            isOpenNew = true;
         }
         return batch;
     }
 
     private void closeOpen(ProducerBatch batch) {
         previousBytes = batch.length();
+        closedCount += batch.recordCount();
         open = null;
         isOpenFull = false;
     }
@@ -210,30 +221,28 @@ final class PartitionQueue {
     }
 
     /**
-     * Unlocks the queue after {@link #beginAppend}.
+     * Unlocks the queue after {@link #beginAppend}. If this throws for lack of stack, the queue is consistent and still
+     * locked.
      *
-     * @param callback of the record; dropped if no record was appended
      * @return whether the record is the first of its batch, which the sender must be told of
      */
-    boolean endAppend(OffsetCallback callback, boolean hasKey) {
-        try {
-            final ProducerBatch batch = Objects.requireNonNull(open);
-            if (batch.endAppend(callback, hasKey)) {
-                appendedCount++;
-                if (batch.recordCount() == 1) {
-                    hasBatches = true;
-                    return true;
-                }
-            } else if (batch.recordCount() == 0) {
-                closeOpen(batch);
-                hasFullBatch = !ready.isEmpty();
-                hold(-batch.capacity());
-                pool.recycle(batch);
-            }
-            return false;
-        } finally {
-            lock.unlock();
+    boolean endAppend() {
+        final boolean isFirst = isOpenNew && keepIfUsed(Objects.requireNonNull(open));
+        lock.unlock();
+        return isFirst;
+    }
+
+    private boolean keepIfUsed(ProducerBatch batch) {
+        isOpenNew = false;
+        if (batch.recordCount() > 0) {
+            hasBatches = true;
+            return true;
         }
+        closeOpen(batch);
+        hasFullBatch = !ready.isEmpty();
+        hold(-batch.capacity());
+        pool.recycle(batch);
+        return false;
     }
 
     /** The lock that orders the threads that wait for memory. Thread-safe. */
@@ -311,6 +320,17 @@ final class PartitionQueue {
         }
     }
 
+    /** Moves batches into the window, due or not, to fail them. Client thread only. */
+    void fillWindow(long nowNs) {
+        while (window.size() < WINDOW_MAX) {
+            final ProducerBatch next = takeExpired(nowNs, true);
+            if (next == null) {
+                return;
+            }
+            window.addLast(next);
+        }
+    }
+
     private @Nullable ProducerBatch takeFirst() {
         ProducerBatch first = ready.pollFirst();
         if (first == null && open != null) {
@@ -343,7 +363,7 @@ final class PartitionQueue {
     long appendedCount() {
         lock.lock();
         try {
-            return appendedCount;
+            return closedCount + (open == null ? 0 : open.recordCount());
         } finally {
             lock.unlock();
         }

@@ -53,7 +53,6 @@ final class ProducerBatch {
 
     private int distinctCallbacks;
     private int recordsMax;
-    private int callbackCount;
     private int fillBytes;
     private int failedAttempts;
     private long createdNs;
@@ -84,6 +83,9 @@ final class ProducerBatch {
     private long baseOffset;
     private @Nullable TidemarkException failure;
     private Compressors.@Nullable Job compression;
+    private @Nullable BatchPool owner;
+    /** Created in advance, so that a release needs no memory. */
+    private final Runnable recycle = this::recycle;
 
     ProducerBatch(int capacityBytes, int distinctCallbacksMax) {
         this.distinctCallbacksMax = distinctCallbacksMax;
@@ -93,7 +95,11 @@ final class ProducerBatch {
 
     /** Frees the memory. The batch must not be used afterwards. */
     void free() {
-        BufferUtil.free(memory);
+        try {
+            BufferUtil.free(memory);
+        } catch (VirtualMachineError e) {
+            // The garbage collector frees it.
+        }
     }
 
     int capacity() {
@@ -120,10 +126,10 @@ final class ProducerBatch {
 
     void begin(long nowNs, long deadline) {
         builder.reset();
+        callbacks[lastStored] = null;
         lastStored = 0;
         distinctCallbacks = 0;
         recordsMax = BatchBuilder.RECORDS_MAX;
-        callbackCount = 0;
         failedAttempts = 0;
         createdNs = nowNs;
         deadlineNs = deadline;
@@ -151,58 +157,54 @@ final class ProducerBatch {
 
     /** Begins with the records, callbacks and times of a smaller open batch, which can then be recycled. */
     void continueFrom(ProducerBatch smaller) {
-        if (callbacks.length < smaller.callbackCount) {
-            callbacks = new OffsetCallback[2 * smaller.callbackCount];
+        final int stored = smaller.lastStored + 1;
+        if (callbacks.length <= smaller.recordCount()) {
+            callbacks = new OffsetCallback[2 * smaller.recordCount()];
         }
         begin(smaller.createdNs, smaller.deadlineNs);
         builder.resetTo(smaller.builder);
-        callbackCount = smaller.callbackCount;
         lastStored = smaller.lastStored;
         lacksKey = smaller.lacksKey;
         earliestTimestamp = smaller.earliestTimestamp;
         latestTimestamp = smaller.latestTimestamp;
         distinctCallbacks = smaller.distinctCallbacks;
-        System.arraycopy(smaller.callbacks, 0, callbacks, 0, callbackCount);
-        Arrays.fill(smaller.callbacks, 0, callbackCount, null);
+        System.arraycopy(smaller.callbacks, 0, callbacks, 0, stored);
+        Arrays.fill(smaller.callbacks, 0, stored, null);
     }
 
     /** Returns the capacity that the batch needs for one more record, whose callback may be what does not fit. */
     int bytesNeededFor(int contentBytes) {
-        if (callbackCount == BatchBuilder.RECORDS_MAX) {
+        if (recordCount() == BatchBuilder.RECORDS_MAX) {
             return Integer.MAX_VALUE;
         }
         final int bytes = builder.length() + (int) BatchBuilder.sizeBound(0, contentBytes);
-        return callbackCount < recordsMax ? bytes : Math.max(bytes, capacity() + 1);
+        return recordCount() < recordsMax ? bytes : Math.max(bytes, capacity() + 1);
     }
 
     /** Whether one more record fits whose key, value and headers have this size together. */
     boolean hasRoomFor(int contentBytes) {
-        return callbackCount < recordsMax && BatchBuilder.sizeBound(0, contentBytes) <= fillBytes - builder.length();
+        return builder.recordCount() < recordsMax
+                && BatchBuilder.sizeBound(0, contentBytes) <= fillBytes - builder.length();
     }
 
-    /** The builder to append one record to. Allocates here, so that {@link #endAppend} cannot fail. */
-    BatchBuilder beginAppend() {
-        if (callbackCount == callbacks.length) {
-            callbacks = Arrays.copyOf(callbacks, 2 * callbackCount);
-        }
-        return builder;
-    }
-
-    /** Stores the callback of the record just appended. Returns false if the append threw and added no record. */
-    boolean endAppend(OffsetCallback callback, boolean hasKey) {
-        if (builder.recordCount() == callbackCount) {
-            return false;
+    /**
+     * Returns the builder to append one record to. The callback is stored first, so that the batch is consistent
+     * wherever the append ends. If it adds no record, the next one takes the same place.
+     */
+    BatchBuilder beginAppend(OffsetCallback callback, boolean hasKey) {
+        final int count = builder.recordCount();
+        if (count == callbacks.length) {
+            callbacks = Arrays.copyOf(callbacks, 2 * count);
         }
         if (callback != callbacks[lastStored]) {
-            callbacks[callbackCount] = callback;
-            lastStored = callbackCount;
+            callbacks[count] = callback;
+            lastStored = count;
             if (++distinctCallbacks >= distinctCallbacksMax) {
                 recordsMax = 0;
             }
         }
         lacksKey |= !hasKey;
-        callbackCount++;
-        return true;
+        return builder;
     }
 
     /** Notes a timestamp that the application chose. */
@@ -230,7 +232,7 @@ final class ProducerBatch {
     }
 
     int recordCount() {
-        return callbackCount;
+        return parts == null ? builder.recordCount() : parts.recordCount();
     }
 
     /** Returns the number of records in {@link #buffer}, which after a rejection holds only a part of them. */
@@ -240,7 +242,7 @@ final class ProducerBatch {
 
     /** Returns the number of records that are neither stored nor failed. */
     int openCount() {
-        return parts == null ? callbackCount : parts.openCount();
+        return parts == null ? recordCount() : parts.openCount();
     }
 
     /** Whether the batch was or may be rejected, so that later ones would overtake its valid records. */
@@ -344,8 +346,13 @@ final class ProducerBatch {
         if (compression == null || compression.isDone()) {
             pool.recycle(this);
         } else {
-            compression.cancel(() -> pool.recycle(this));
+            owner = pool;
+            compression.cancel(recycle);
         }
+    }
+
+    private void recycle() {
+        Objects.requireNonNull(owner).recycle(this);
     }
 
     /** Returns the encoded batch, from index 0, without copying it. */
@@ -399,7 +406,7 @@ final class ProducerBatch {
      * other records count as duplicates.
      */
     boolean maySplit() {
-        return parts == null ? callbackCount > 1 : !isPartMaybeStored;
+        return parts == null ? recordCount() > 1 : !isPartMaybeStored;
     }
 
     /** Fails the invalid records of a rejected attempt, and schedules the others. See {@link BatchParts#onRejected}. */
@@ -430,7 +437,7 @@ final class ProducerBatch {
         if (parts != null) {
             return parts.failedCount();
         }
-        return failure == null ? 0 : callbackCount;
+        return failure == null ? 0 : recordCount();
     }
 
     void fail(TidemarkException reason) {
@@ -443,8 +450,8 @@ final class ProducerBatch {
 
     void countIn(ClientMetrics metrics, long nowNs) {
         final int failed = failedCount();
-        if (failed < callbackCount) {
-            metrics.onSent(callbackCount - failed, parts == null ? length() : parts.length(), nowNs - createdNs);
+        if (failed < recordCount()) {
+            metrics.onSent(recordCount() - failed, parts == null ? length() : parts.length(), nowNs - createdNs);
         }
         if (failed > 0) {
             metrics.onSendFailed(failed);
@@ -474,7 +481,7 @@ final class ProducerBatch {
         }
         isReported = true;
         OffsetCallback callback = null;
-        for (int i = 0; i < callbackCount; i++) {
+        for (int i = 0; i < recordCount(); i++) {
             if (callbacks[i] != null) {
                 callback = callbacks[i];
                 callbacks[i] = null;
@@ -505,7 +512,7 @@ final class ProducerBatch {
                     partition,
                     offset,
                     thrown);
-        } catch (OutOfMemoryError e) {
+        } catch (Throwable e) {
             // The remaining callbacks matter more than the message.
         }
     }

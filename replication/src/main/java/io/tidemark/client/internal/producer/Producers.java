@@ -63,7 +63,7 @@ public final class Producers implements ClientTask {
         idleNs = Deadlines.FOREVER_NS;
         for (int i = 0; i < open.size(); i++) {
             final Sender sender = open.get(i).sender();
-            work += sender.tick(nowNs);
+            work += open.get(i).tick(nowNs);
             idleNs = Math.min(idleNs, sender.idleNs(nowNs));
         }
         // A producer may still be registering through a command.

@@ -4,6 +4,7 @@ import io.tidemark.client.OffsetCallback;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.log.thread.Runner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -18,12 +19,20 @@ final class SendFuture extends CompletableFuture<RecordPosition> implements Offs
         this.agent = agent;
     }
 
+    /** There is only one call, so it waits while the host has no memory. Completing again runs the remaining stages. */
     @Override
     public void onOffset(String topic, int partition, long offset, @Nullable TidemarkException failure) {
-        if (failure == null) {
-            complete(new RecordPosition(topic, partition, offset));
-        } else {
-            completeExceptionally(failure);
+        while (true) {
+            try {
+                if (failure == null) {
+                    complete(new RecordPosition(topic, partition, offset));
+                } else {
+                    completeExceptionally(failure);
+                }
+                return;
+            } catch (OutOfMemoryError e) {
+                Runner.pause();
+            }
         }
     }
 

@@ -443,15 +443,8 @@ final class Sender {
         if (failure == null) {
             return 0;
         }
-        final ArrayDeque<ProducerBatch> window = queue.window();
-        while (window.size() < PartitionQueue.WINDOW_MAX) {
-            final ProducerBatch next = queue.takeExpired(nowNs, true);
-            if (next == null) {
-                break;
-            }
-            window.addLast(next);
-        }
-        for (ProducerBatch batch : window) {
+        queue.fillWindow(nowNs);
+        for (ProducerBatch batch : queue.window()) {
             if (batch.state() == ProducerBatch.State.TO_SEND) {
                 batch.fail(batch.maybeStored() ? failure.withUnknownOutcome() : failure);
                 gap(batch);
@@ -522,18 +515,14 @@ final class Sender {
     void failAll(Iterable<PartitionQueue> queues, TidemarkException failure) {
         for (PartitionQueue queue : queues) {
             queue.close();
-            final ArrayDeque<ProducerBatch> window = queue.window();
-            ProducerBatch batch = queue.take(nowNs + Deadlines.FOREVER_NS);
-            while (batch != null) {
-                window.addLast(batch);
-                batch = queue.take(nowNs + Deadlines.FOREVER_NS);
-            }
-            for (ProducerBatch left : window) {
-                if (left.state() != ProducerBatch.State.DONE) {
-                    left.fail(left.isOutcomeUnknown() ? failure.withUnknownOutcome() : failure);
+            do {
+                queue.fillWindow(nowNs);
+                for (ProducerBatch left : queue.window()) {
+                    if (left.state() != ProducerBatch.State.DONE) {
+                        left.fail(left.isOutcomeUnknown() ? failure.withUnknownOutcome() : failure);
+                    }
                 }
-            }
-            complete(queue);
+            } while (complete(queue) > 0);
         }
         active.clear();
         lateFailures.log();

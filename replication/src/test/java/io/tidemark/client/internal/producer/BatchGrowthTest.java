@@ -50,10 +50,11 @@ class BatchGrowthTest {
     }
 
     private static boolean append(PartitionQueue queue) {
-        BatchBuilder builder = queue.beginAppend(VALUE.length, () -> 0);
+        BatchBuilder builder =
+                queue.beginAppend(VALUE.length, (topic, partition, offset, failure) -> {}, false, () -> 0);
         if (builder != null) {
             builder.append(0, null, VALUE);
-            queue.endAppend((topic, partition, offset, failure) -> {}, false);
+            queue.endAppend();
         }
         return builder != null;
     }

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.agrona.LangUtil;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,7 +46,7 @@ class SenderBacklogTest {
     private final List<FakePartition> topic = cluster.createTopic("t", 300);
     private final ArrayDeque<Runnable> compressions = new ArrayDeque<>();
     private long skippedNs;
-    private @Nullable OutOfMemoryError threadFailure;
+    private @Nullable Throwable threadFailure;
     private final ClientAgent agent = new ClientAgent(
             HostPort.parse(cluster.addresses()),
             ClientConfig.builder().build(),
@@ -53,7 +54,7 @@ class SenderBacklogTest {
             new ClientAgent.Clocks(() -> System.nanoTime() + skippedNs, () -> 0));
     private final Producers producers = new Producers(agent, task -> {
         if (threadFailure != null) {
-            throw threadFailure;
+            LangUtil.rethrowUnchecked(threadFailure);
         }
         compressions.add(task);
     });
@@ -155,9 +156,20 @@ class SenderBacklogTest {
     }
 
     @Test
-    void shouldFailOnlyTheBatchesThatCannotBeCompressed() {
+    void shouldCompressOnTheClientThreadWhileNoOtherCanStart() {
         Producer producer = gzipProducer();
         threadFailure = new OutOfMemoryError("injected");
+        CompletableFuture<?> sent = send(producer, 0, 0);
+        runUntil(sent::isDone);
+        threadFailure = null;
+        compressUntil(send(producer, 0, 1));
+        assertEquals(List.of(text(0), text(1)), cluster.values(topic.get(0)));
+    }
+
+    @Test
+    void shouldFailOnlyTheBatchesThatCannotBeCompressed() {
+        Producer producer = gzipProducer();
+        threadFailure = new IllegalStateException("injected");
         for (CompletableFuture<?> future : List.of(send(producer, 0, 0), appendIf(producer))) {
             runUntil(future::isDone);
             assertSame(threadFailure, failure(future).getCause());
