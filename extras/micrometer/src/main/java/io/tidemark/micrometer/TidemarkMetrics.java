@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.Metric;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,10 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,11 +37,9 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     private final long intervalNs;
     private final int seriesPerNameMax;
     private final Map<MeterRegistry, RegistryMeters> registries = new HashMap<>();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "tidemark-micrometer");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final Runner runner = new Runner("tidemark-micrometer");
+    private @Nullable Thread timer;
+    private volatile boolean isClosed;
     private boolean isFailing;
     private boolean hasWarnedOfLimit;
 
@@ -96,12 +95,13 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
         Objects.requireNonNull(registry, "registry");
-        if (timer.isShutdown()) {
+        if (isClosed) {
             throw new IllegalStateException("the binder is closed: tags=" + tags + "; create a new one");
         }
-        if (registries.isEmpty()) {
-            var unused =
-                    timer.scheduleWithFixedDelay(this::refreshOrWarn, intervalNs, intervalNs, TimeUnit.NANOSECONDS);
+        if (timer == null) {
+            Thread thread = runner.newThread(this::runTimer);
+            thread.start();
+            timer = thread;
         }
         registries.putIfAbsent(registry, new RegistryMeters(registry, tags));
         refresh();
@@ -141,12 +141,29 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
         return kept;
     }
 
-    /** An exception would end the schedule. Only the first of consecutive failures is logged. */
+    /** Needs no memory to wait. */
+    private void runTimer() {
+        while (!isClosed) {
+            long startNs = System.nanoTime();
+            for (long waitedNs = 0; waitedNs < intervalNs && !isClosed; waitedNs = System.nanoTime() - startNs) {
+                Thread.interrupted();
+                LockSupport.parkNanos(this, intervalNs - waitedNs);
+            }
+            try {
+                refreshOrWarn();
+            } catch (Throwable e) {
+                // The warning failed, and the next failure repeats it.
+            }
+        }
+    }
+
+    /** Only the first of consecutive failures is logged. */
     private synchronized void refreshOrWarn() {
         try {
+            runner.step();
             refresh();
             isFailing = false;
-        } catch (RuntimeException | OutOfMemoryError e) {
+        } catch (Throwable e) {
             if (!isFailing) {
                 LOG.warn("cannot update the meters; retrying at each interval: tags={}", tags, e);
             }
@@ -157,7 +174,8 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     /** Stops the thread and removes the meters. Does not close the broker or client. Idempotent. */
     @Override
     public synchronized void close() {
-        timer.shutdown();
+        isClosed = true;
+        LockSupport.unpark(timer);
         registries.values().forEach(meters -> meters.update(List.of()));
         registries.clear();
     }

@@ -5,6 +5,7 @@ import io.tidemark.broker.BrokerState;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.log.thread.Runner;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,12 @@ final class HealthCheck {
     static Supplier<Result> of(ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
         Broker broker = brokers.getIfUnique();
         if (broker != null) {
-            return () -> ofBroker(broker.brokerId(), broker.state(), broker.ensembleMembers());
+            return () -> {
+                Client own = clients.getIfUnique();
+                return own != null && own.isFailed()
+                        ? new Result("DOWN", Map.of("reason", "the client has failed; see the log"))
+                        : ofBroker(broker.brokerId(), broker.state(), broker.ensembleMembers());
+            };
         }
         Client client = clients.getIfUnique();
         if (client != null) {
@@ -93,11 +99,16 @@ final class HealthCheck {
     /** Checks share the request in flight, whose thread ends at the request timeout or when the client closes. */
     private synchronized CompletableFuture<ClusterDescription> request() {
         if (request == null || request.isDone()) {
-            request = CompletableFuture.supplyAsync(() -> client.admin().describeCluster(), task -> {
-                Thread thread = new Thread(task, "tidemark-health");
-                thread.setDaemon(true);
-                thread.start();
-            });
+            Runner runner = new Runner("tidemark-health");
+            CompletableFuture<ClusterDescription> reply = new CompletableFuture<>();
+            runner.newThread(() -> reply.complete(client.admin().describeCluster()), () -> {
+                        Throwable failure = runner.failure();
+                        if (failure != null) {
+                            reply.completeExceptionally(failure);
+                        }
+                    })
+                    .start();
+            request = reply;
         }
         return request;
     }

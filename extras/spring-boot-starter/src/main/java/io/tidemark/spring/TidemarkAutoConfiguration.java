@@ -5,6 +5,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.log.thread.Runner;
 import org.springframework.beans.factory.BeanFactoryInitializer;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -65,7 +66,7 @@ public final class TidemarkAutoConfiguration {
 
     /** Spring's shutdown hook waits for the context to start, so SIGTERM must end a wait for the other hosts. */
     private static Broker startUntilShutdown(BrokerConfig config) {
-        Thread hook = new Thread(Thread.currentThread()::interrupt, "tidemark-cancel-start");
+        Thread hook = new Runner("tidemark-cancel-start").newThread(Thread.currentThread()::interrupt);
         Runtime.getRuntime().addShutdownHook(hook);
         try {
             return Broker.start(config);

@@ -9,6 +9,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.WakeupException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.core.Lease;
 import io.tidemark.statemachine.core.Limits;
 import io.tidemark.statemachine.core.Outcome;
@@ -42,6 +43,7 @@ final class Applier implements Runnable, Replica.Events {
     private long nextQuorumNs = System.nanoTime();
     private @Nullable UUID topicId;
     private boolean needsSnapshot = true;
+    private boolean isRestoring;
     private long readyOffset;
     private long nextWarningNs = System.nanoTime() + WARNING_INTERVAL_NS / 5;
     private long skipped;
@@ -56,16 +58,20 @@ final class Applier implements Runnable, Replica.Events {
 
     @Override
     public void run() {
-        try {
-            while (!host.hasEnded()) {
-                // Left set by the application's code, it would end every wait at once.
-                Thread.interrupted();
+        while (!host.hasEnded()) {
+            // Left set by the application's code, it would end every wait at once.
+            Thread.interrupted();
+            isRestoring = false;
+            try {
+                host.applyRunner.step();
                 step();
+            } catch (Throwable e) {
+                // A poll can be repeated. A command has recorded its failure, and a snapshot may never fit.
+                if (!Runner.isOutOfMemory(e) || isRestoring || e instanceof ClientClosedException) {
+                    throw e;
+                }
+                Runner.pause();
             }
-        } catch (HostStoppedException | ClientClosedException e) {
-            host.end(e);
-        } catch (Throwable e) {
-            host.end(stopped(context.nextOffset, e));
         }
     }
 
@@ -78,7 +84,7 @@ final class Applier implements Runnable, Replica.Events {
                 poll();
             }
         } catch (WakeupException e) {
-            if (!needsSnapshot) {
+            if (!needsSnapshot && !host.hasEnded()) {
                 host.reads.serve();
             }
         } catch (OffsetOutOfRangeException e) {
@@ -122,13 +128,15 @@ final class Applier implements Runnable, Replica.Events {
         }
         context.obstacle = "restoring a snapshot";
         try (SnapshotLoader loader = new SnapshotLoader(context, host::checkRunning)) {
+            isRestoring = true;
             loader.load(replica);
         }
+        isRestoring = false;
         consumer.seek(commands, replica.nextOffset());
         context.nextOffset = replica.nextOffset();
         context.obstacle = "replaying the log";
-        needsSnapshot = false;
         host.submissions.onRestored(replica);
+        needsSnapshot = false;
     }
 
     private TopicDescription ensure(String name) {
@@ -148,7 +156,7 @@ final class Applier implements Runnable, Replica.Events {
     }
 
     private void poll() {
-        if (!context.ready && replica.nextOffset() >= readyOffset && !replica.isRestoreUnconfirmed()) {
+        if (!host.ready.isDone() && replica.nextOffset() >= readyOffset && !replica.isRestoreUnconfirmed()) {
             context.obstacle = null;
             host.onReady();
         }
@@ -167,20 +175,15 @@ final class Applier implements Runnable, Replica.Events {
 
     private void onRecord(RecordView record) {
         host.checkRunning();
+        final byte[] value = record.value();
         try {
-            replica.apply(record.offset(), record.timestamp(), record.value());
+            replica.apply(record.offset(), record.timestamp(), value);
         } catch (Throwable e) {
-            throw stopped(record.offset(), e);
+            host.failedOffset = record.offset();
+            host.applyRunner.fail(e);
+            throw e;
         }
         context.nextOffset = replica.nextOffset();
-    }
-
-    private HostStoppedException stopped(long offset, Throwable cause) {
-        return new HostStoppedException(
-                "the state machine stopped: name=" + settings.name() + ", offset=" + offset + ", cause=" + cause,
-                offset,
-                cause,
-                false);
     }
 
     @Override

@@ -1,10 +1,13 @@
 package io.tidemark.statemachine;
 
+import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.core.Election;
 import io.tidemark.statemachine.core.Lease;
 import io.tidemark.statemachine.core.Records;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,8 +15,15 @@ import org.slf4j.LoggerFactory;
 final class Duties<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(Duties.class);
 
+    final Runner runner;
     final Thread thread;
     private final HostContext host;
+    private final Runnable begin = this::begin;
+    private final Runnable resign = this::resign;
+    /** Duties thread only. */
+    private @Nullable ActiveTerm current;
+
+    private long currentTerm;
     private final StateMachine<C, R> machine;
     private final BiFunction<Long, C, CompletableFuture<R>> submitInTerm;
 
@@ -22,12 +32,17 @@ final class Duties<C, R> {
     private boolean running;
     private boolean closed;
 
-    Duties(HostContext host, StateMachine<C, R> machine, BiFunction<Long, C, CompletableFuture<R>> submitInTerm) {
+    Duties(
+            HostContext host,
+            StateMachine<C, R> machine,
+            BiFunction<Long, C, CompletableFuture<R>> submitInTerm,
+            Runnable onEnded) {
         this.host = host;
         this.machine = machine;
         this.submitInTerm = submitInTerm;
         this.election = new Election(host.id, host.settings.leaderTimeout().toNanos(), System.nanoTime());
-        this.thread = host.settings.thread("duties", this::run);
+        this.runner = host.settings.runner("duties");
+        this.thread = runner.newThread(this::run, onEnded);
     }
 
     synchronized void onLease(Lease lease) {
@@ -64,24 +79,57 @@ final class Duties<C, R> {
 
     private void run() {
         for (long term = awaitChange(Records.NO_TERM); term != Records.NO_TERM; term = awaitChange(Records.NO_TERM)) {
-            LOG.info("state machine {} leads: term={}", host.settings.name(), term);
+            currentTerm = term;
+            while (!runner.attempt(begin)) {
+                // The attempt has paused.
+            }
             try {
-                machine.onLeadership(new ActiveTerm(term));
+                machine.onLeadership(Objects.requireNonNull(current));
             } catch (Throwable e) {
-                LOG.error("state machine {} gives up term {}: onLeadership failed", host.settings.name(), term, e);
                 abandon(term);
+                log(true, term, e);
             }
-            awaitChange(term);
-            LOG.info("state machine {} stops leading: term={}", host.settings.name(), term);
             try {
-                machine.onLeadershipLost();
-            } catch (Throwable e) {
-                LOG.error("state machine {}: onLeadershipLost failed: term={}", host.settings.name(), term, e);
+                awaitChange(term);
+            } finally {
+                stopLeading(term);
             }
-            host.tryAppend(Records.resignation(term));
+            // Without it, the other hosts wait for their timeout.
+            runner.attempt(resign);
         }
         if (host.ready) {
             host.tryAppend(Records.departure(host.id));
+        }
+    }
+
+    private void begin() {
+        current = new ActiveTerm(currentTerm);
+        LOG.info("state machine {} leads: term={}", host.settings.name(), currentTerm);
+    }
+
+    private void stopLeading(long term) {
+        try {
+            machine.onLeadershipLost();
+        } catch (Throwable e) {
+            log(false, term, e);
+        }
+    }
+
+    private void resign() {
+        host.tryAppend(Records.resignation(currentTerm));
+        LOG.info("state machine {} stops leading: term={}", host.settings.name(), currentTerm);
+    }
+
+    private void log(boolean isStart, long term, Throwable failure) {
+        try {
+            if (isStart) {
+                LOG.error(
+                        "state machine {} gives up term {}: onLeadership failed", host.settings.name(), term, failure);
+            } else {
+                LOG.error("state machine {}: onLeadershipLost failed: term={}", host.settings.name(), term, failure);
+            }
+        } catch (OutOfMemoryError e) {
+            // Ending the term matters more than the message.
         }
     }
 

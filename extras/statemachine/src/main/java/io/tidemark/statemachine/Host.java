@@ -5,6 +5,8 @@ import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.core.Hold;
 import java.time.Duration;
 import java.util.Objects;
@@ -38,12 +40,19 @@ final class Host<C, R> {
     final Hold hold;
     final CompletableFuture<Void> ready;
     final CompletableFuture<Void> stopped;
+    final Runner applyRunner;
+
+    private final Runner timerRunner;
+    private final Runnable tick = this::tick;
     private final boolean ownsClient;
     private final Consumer consumer;
     private final Thread applyThread;
     private final Thread timerThread;
     private final AtomicReference<@Nullable TidemarkException> endReason = new AtomicReference<>();
+    private volatile boolean hasLogged;
     private volatile boolean closing;
+    /** The offset of the record whose application threw, or -1. */
+    volatile long failedOffset = -1;
 
     Host(
             Settings settings,
@@ -58,19 +67,31 @@ final class Host<C, R> {
                 ConsumerConfig.builder().maxPollRecords(POLL_RECORDS).build());
         this.submissions = new Submissions<>(context, machine);
         this.reads = new Reads(context, consumer);
-        this.duties = new Duties<>(context, application, (term, command) -> submit(null, term, command));
+        this.duties =
+                new Duties<>(context, application, (term, command) -> submit(null, term, command), this::wakeTimer);
         this.snapshots = new SnapshotWriter(context);
         this.hold = new Hold(context.id, System.nanoTime());
         this.ready = context.newFuture();
         this.stopped = context.newFuture();
-        this.applyThread = settings.thread("apply", () -> new Applier(this, consumer).run());
-        this.timerThread = settings.thread("timer", this::runTimer);
+        this.applyRunner = settings.runner("apply");
+        this.timerRunner = settings.runner("timer");
+        this.applyThread = applyRunner.newThread(() -> new Applier(this, consumer).run(), this::wakeTimer);
+        this.timerThread = timerRunner.newThread(this::runTimer, this::finish);
     }
 
     void start() {
-        applyThread.start();
-        duties.thread.start();
         timerThread.start();
+        try {
+            applyThread.start();
+            duties.thread.start();
+        } catch (Error e) {
+            applyRunner.fail(e);
+            throw e;
+        }
+    }
+
+    private void wakeTimer() {
+        LockSupport.unpark(timerThread);
     }
 
     @SuppressWarnings("ReferenceEquality")
@@ -89,7 +110,10 @@ final class Host<C, R> {
 
     CompletableFuture<R> submit(@Nullable RequestId id, long term, C command) {
         checkNotInMachine();
-        return submissions.submit(id, term, machine.encode(command));
+        final byte[] encoded = machine.encode(command);
+        Headroom.requireStack();
+        endIfFailed();
+        return submissions.submit(id, term, encoded);
     }
 
     void onReady() {
@@ -110,10 +134,51 @@ final class Host<C, R> {
     }
 
     boolean hasEnded() {
-        return endReason.get() != null;
+        return endReason.get() != null || failure() != null;
+    }
+
+    /** Returns what ended one of the host's threads, which is recorded without memory, or null. */
+    private @Nullable Throwable failure() {
+        final Throwable ofApply = applyRunner.failure();
+        if (ofApply != null) {
+            return ofApply;
+        }
+        return timerRunner.failure() != null ? timerRunner.failure() : duties.runner.failure();
+    }
+
+    /** Turns a thread's failure into the end of the host, and does the work of a timer thread that could not. */
+    void endIfFailed() {
+        final Throwable cause = failure();
+        if (cause == null) {
+            return;
+        }
+        if (endReason.get() == null) {
+            end(reasonFor(cause));
+        }
+        if (!stopped.isDone() && timerThread.getState() == Thread.State.TERMINATED) {
+            stop();
+        }
+    }
+
+    private TidemarkException reasonFor(Throwable cause) {
+        // A client that was closed has no cause; one that failed has.
+        if (cause instanceof ClientClosedException closed && closed.getCause() == null && failedOffset < 0) {
+            return closed;
+        }
+        if (cause instanceof HostStoppedException known && failedOffset < 0) {
+            return known;
+        }
+        final long offset = failedOffset >= 0 ? failedOffset : context.nextOffset;
+        return new HostStoppedException(
+                "the state machine stopped: name=" + context.settings.name() + ", offset=" + offset + ", cause="
+                        + cause,
+                offset,
+                cause,
+                false);
     }
 
     void checkRunning() {
+        endIfFailed();
         final TidemarkException reason = endReason.get();
         if (reason != null) {
             throw reason;
@@ -125,7 +190,7 @@ final class Host<C, R> {
         if (endReason.compareAndSet(null, reason)) {
             duties.close();
             consumer.wakeup();
-            LockSupport.unpark(timerThread);
+            wakeTimer();
         }
     }
 
@@ -140,48 +205,61 @@ final class Host<C, R> {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
+            endIfFailed();
         }
     }
 
     private void runTimer() {
-        try {
-            while (!closing && !hasEnded()) {
-                final long nowNs = System.nanoTime();
-                submissions.expire(nowNs);
-                reads.expire(nowNs);
-                snapshots.expire(nowNs);
-                sendDue();
-                Thread.interrupted();
-                LockSupport.parkNanos(TICK_NS);
-            }
-        } catch (Throwable e) {
-            final String text = "the state machine stopped: name=" + context.settings.name() + ", cause=" + e;
-            end(new HostStoppedException(text, context.nextOffset, e, false));
+        while (!closing && !hasEnded()) {
+            timerRunner.attempt(tick);
+            Thread.interrupted();
+            LockSupport.parkNanos(TICK_NS);
         }
-        final TidemarkException closed =
-                new ClientClosedException("the state machine is closed: name=" + context.settings.name());
+    }
+
+    private void tick() {
+        final long nowNs = System.nanoTime();
+        submissions.expire(nowNs);
+        reads.expire(nowNs);
+        snapshots.expire(nowNs);
+        sendDue();
+    }
+
+    private void finish() {
+        endIfFailed();
+        stop();
+    }
+
+    /** Can be repeated, and must be after a lack of memory. */
+    private void stop() {
         try {
-            shutDown(closed);
-        } finally {
-            if (endReason.get() instanceof HostStoppedException failure) {
-                stopped.completeExceptionally(failure);
-            } else {
-                stopped.complete(null);
+            shutDown(new ClientClosedException("the state machine is closed: name=" + context.settings.name()));
+        } catch (Throwable e) {
+            if (Runner.isOutOfMemory(e)) {
+                throw e;
             }
+            LOG.error("state machine {} could not be closed cleanly", context.settings.name(), e);
+        }
+        if (endReason.get() instanceof HostStoppedException failure) {
+            stopped.completeExceptionally(failure);
+        } else {
+            stopped.complete(null);
         }
     }
 
     private void shutDown(TidemarkException closed) {
-        if (!hasEnded()) {
+        if (endReason.get() == null) {
             // The duties may still submit and read while they stop.
             duties.close();
             join(duties.thread, CLOSE_STEP_NS);
             submissions.close(closed, System.nanoTime() + (context.ready && !hasEnded() ? CLOSE_STEP_NS : 0));
+            endIfFailed();
             end(closed);
         }
         final TidemarkException reason = Objects.requireNonNull(endReason.get());
-        if (reason instanceof HostStoppedException) {
+        if (reason instanceof HostStoppedException && !hasLogged) {
             LOG.error("state machine {} has stopped", context.settings.name(), reason);
+            hasLogged = true;
         }
         submissions.close(reason, System.nanoTime());
         reads.close(reason);
@@ -199,6 +277,7 @@ final class Host<C, R> {
                 }
             }
         }
+        submissions.failCompleting(reason);
         // Long enough for the resignation, which spares the other hosts their timeout.
         context.producer.close(Duration.ofSeconds(1));
         consumer.close();

@@ -4,6 +4,7 @@ import io.tidemark.client.BackPressureException;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Headroom;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ final class Reads {
             try {
                 future.complete(query.get());
             } catch (Throwable e) {
-                future.completeExceptionally(e);
+                Persistently.fail(future, e);
             }
         }
     }
@@ -61,6 +62,7 @@ final class Reads {
     }
 
     <T> CompletableFuture<T> add(Supplier<T> query) {
+        Headroom.requireStack();
         final Read<T> read = new Read<>(query, host.newFuture(), host.deadlineNs());
         synchronized (this) {
             if (rejection != null) {
@@ -70,7 +72,8 @@ final class Reads {
                 return CompletableFuture.failedFuture(new BackPressureException(
                         "too many reads are pending: reads=" + PENDING_MAX + ", " + host.describe()));
             }
-            waiting.add(read);
+            // Unlike add, it grows before it stores, so that a lack of memory loses no other read.
+            waiting.addAll(List.of(read));
         }
         startBarrier();
         return read.future;
@@ -78,16 +81,16 @@ final class Reads {
 
     void startBarrier() {
         synchronized (this) {
-            if (barrierPending || waiting.isEmpty() || !host.ready) {
+            if (barrierPending || (waiting.isEmpty() && inFlight.isEmpty()) || !host.ready) {
                 return;
             }
-            barrierPending = true;
             inFlight.addAll(waiting);
             waiting.clear();
+            barrierPending = true;
         }
         try {
             var unused = consumer.readBarrierAsync(List.of(partition)).whenComplete(this::onBarrier);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | VirtualMachineError e) {
             onBarrier(null, e);
         }
     }
@@ -99,9 +102,6 @@ final class Reads {
             barrierFailure = failure instanceof CompletionException ? failure.getCause() : failure;
             if (offsets == null) {
                 // The timer starts the next barrier.
-                while (!inFlight.isEmpty()) {
-                    waiting.addFirst(inFlight.removeLast());
-                }
                 return;
             }
             barrier = Objects.requireNonNull(offsets.get(partition));
@@ -141,21 +141,22 @@ final class Reads {
         synchronized (this) {
             cause = barrierFailure;
         }
-        for (Read<?> read : removeUntil(nowNs)) {
-            read.future.completeExceptionally(new TidemarkException(
-                    ErrorCode.REQUEST_TIMED_OUT, "the read timed out: " + host.describe(), cause));
-        }
+        Persistently.forEach(
+                read -> read.future.completeExceptionally(new TidemarkException(
+                        ErrorCode.REQUEST_TIMED_OUT, "the read timed out: " + host.describe(), cause)),
+                removeUntil(nowNs));
     }
 
     void close(TidemarkException reason) {
         synchronized (this) {
             rejection = reason;
         }
-        removeUntil(host.deadlineNs()).forEach(read -> read.future.completeExceptionally(reason));
+        Persistently.forEach(read -> read.future.completeExceptionally(reason), removeUntil(host.deadlineNs()));
     }
 
     private synchronized List<Read<?>> removeUntil(long deadlineNs) {
-        final List<Read<?>> due = new ArrayList<>();
+        // With room for all, so that nothing is allocated after the first removal.
+        final List<Read<?>> due = new ArrayList<>(confirmed.size() + inFlight.size() + waiting.size());
         for (ArrayDeque<Read<?>> reads : List.of(confirmed, inFlight, waiting)) {
             while (!reads.isEmpty() && reads.getFirst().deadlineNs - deadlineNs <= 0) {
                 due.add(reads.removeFirst());

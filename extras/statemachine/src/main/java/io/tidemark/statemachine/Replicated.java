@@ -109,6 +109,7 @@ public final class Replicated<C, R> implements AutoCloseable {
      */
     public <T extends @Nullable Object> CompletableFuture<T> read(Supplier<T> query) {
         host.checkNotInMachine();
+        host.endIfFailed();
         return host.reads.add(Objects.requireNonNull(query, "query"));
     }
 
@@ -119,6 +120,7 @@ public final class Replicated<C, R> implements AutoCloseable {
      */
     public CompletableFuture<Long> snapshot() {
         host.checkNotInMachine();
+        host.endIfFailed();
         return host.snapshots.request();
     }
 
@@ -142,7 +144,7 @@ public final class Replicated<C, R> implements AutoCloseable {
 
     /** Returns whether this host has an active {@link Term}. Any host accepts commands and reads. */
     public boolean isLeader() {
-        return host.duties.isLeader();
+        return !host.hasEnded() && host.duties.isLeader();
     }
 
     /**

@@ -2,6 +2,7 @@ package io.tidemark.statemachine;
 
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Runner;
 import java.time.Duration;
 
 /**
@@ -25,9 +26,7 @@ record Settings(
         return new TopicPartition(name + ".snapshots", 0);
     }
 
-    Thread thread(String role, Runnable task) {
-        final Thread thread = new Thread(task, "tidemark-machine-" + name + "-" + role);
-        thread.setDaemon(true);
-        return thread;
+    Runner runner(String role) {
+        return new Runner("tidemark-machine-" + name + "-" + role);
     }
 }

@@ -3,11 +3,13 @@ package io.tidemark.statemachine;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.core.Records;
 import io.tidemark.statemachine.core.SnapshotTask;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -74,17 +76,23 @@ final class SnapshotWriter {
 
     void expire(long nowNs) {
         final Attempt overdue;
+        final TidemarkException timeout;
         synchronized (this) {
             warnIfStalled(nowNs);
             overdue = current == null ? next : current;
+            if (thread != null && !thread.isAlive()) {
+                // Its cleanup kept failing. The request times out.
+                thread = null;
+            }
             if (overdue == null || thread != null || nowNs - overdue.deadlineNs < 0) {
                 return;
             }
+            timeout = new TidemarkException(
+                    ErrorCode.REQUEST_TIMED_OUT, "the snapshot request timed out: " + host.describe(), null);
             next = current == null ? null : next;
             current = null;
         }
-        overdue.future.completeExceptionally(new TidemarkException(
-                ErrorCode.REQUEST_TIMED_OUT, "the snapshot request timed out: " + host.describe(), null));
+        Persistently.fail(overdue.future, timeout);
     }
 
     private void warnIfStalled(long nowNs) {
@@ -115,40 +123,52 @@ final class SnapshotWriter {
             current = attempt;
             hasWarned = false;
             onProgress();
-            thread = host.settings.thread("snapshot", () -> run(attempt, captured));
+            final Runner runner = host.settings.runner("snapshot");
+            thread = runner.newThread(
+                    () -> {
+                        runner.step();
+                        write(captured.join());
+                    },
+                    () -> finish(attempt, captured, runner.failure()));
             thread.start();
         }
         try {
             captured.complete(capture.get());
         } catch (Throwable e) {
-            captured.completeExceptionally(e);
+            Persistently.fail(captured, e);
         }
     }
 
-    private void run(Attempt attempt, CompletableFuture<SnapshotTask> captured) {
-        long offset = -1;
-        Throwable failure = null;
-        try {
-            final SnapshotTask task = captured.join();
-            offset = task.offset();
-            store(task);
-        } catch (Throwable e) {
-            failure = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
-        }
+    /** Can be repeated. */
+    private void finish(Attempt attempt, CompletableFuture<SnapshotTask> captured, @Nullable Throwable thrown) {
+        final Throwable failure =
+                thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
         final boolean closed;
         synchronized (this) {
             closed = rejection != null;
-            current = null;
-            thread = null;
+            if (Thread.currentThread().equals(thread)) {
+                current = null;
+                thread = null;
+            }
         }
         if (failure == null) {
-            attempt.future.complete(offset);
-        } else if (!closed) {
-            LOG.error(
-                    "state machine {} could not write a snapshot; the log grows until one succeeds",
-                    host.settings.name(),
-                    failure);
-            attempt.future.completeExceptionally(failure);
+            attempt.future.complete(captured.join().offset());
+        } else {
+            if (!closed) {
+                LOG.error(
+                        "state machine {} could not write a snapshot; the log grows until one succeeds",
+                        host.settings.name(),
+                        failure);
+            }
+            attempt.future.completeExceptionally(closed ? Objects.requireNonNull(rejection()) : failure);
+        }
+    }
+
+    private void write(SnapshotTask task) {
+        try {
+            store(task);
+        } catch (IOException e) {
+            throw new CompletionException(e);
         }
     }
 
@@ -225,7 +245,7 @@ final class SnapshotWriter {
         }
         for (Attempt attempt : open) {
             if (attempt != null) {
-                attempt.future.completeExceptionally(reason);
+                Persistently.fail(attempt.future, reason);
             }
         }
         return writing;

@@ -10,6 +10,7 @@ import io.tidemark.statemachine.core.Replica;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,13 +42,17 @@ final class Submissions<R> {
     /** Whether a command waits to be sent, so that later ones must wait too. */
     private volatile boolean backlog = true;
 
+    private volatile @Nullable Pending completing;
+
     private final class Pending implements OffsetCallback {
         final CompletableFuture<R> future = host.newFuture();
         final long deadlineNs = host.deadlineNs();
         final @Nullable RequestId id;
         final long term;
         final byte[] command;
-        long sequence;
+        /** Boxed in advance, so that a removal needs no memory. */
+        Long sequence = -1L;
+
         long floor = -1;
         volatile boolean unsent = true;
         volatile boolean maybeStored;
@@ -98,7 +103,12 @@ final class Submissions<R> {
                 return CompletableFuture.failedFuture(failure);
             }
             pending.sequence = nextSequence++;
-            bySequence.put(pending.sequence, pending);
+            try {
+                bySequence.put(pending.sequence, pending);
+            } catch (OutOfMemoryError e) {
+                bySequence.remove(pending.sequence);
+                throw e;
+            }
             pendingBytes += command.length;
             if (!backlog) {
                 send(pending);
@@ -131,6 +141,16 @@ final class Submissions<R> {
     }
 
     private void send(Pending pending) {
+        try {
+            trySend(pending);
+        } catch (VirtualMachineError e) {
+            // Nothing was sent, and the timer repeats it.
+            pending.unsent = true;
+            backlog = true;
+        }
+    }
+
+    private void trySend(Pending pending) {
         if (pending.floor < 0) {
             pending.floor = host.nextOffset;
         }
@@ -151,11 +171,18 @@ final class Submissions<R> {
         if (!backlog || !host.ready) {
             return;
         }
-        final List<Pending> rejected = new ArrayList<>();
+        Persistently.forEach(pending -> pending.fail(Objects.requireNonNull(pending.sendFailure)), sendOrRemove());
+    }
+
+    /** Returns the commands that the broker has rejected. */
+    private List<Pending> sendOrRemove() {
         lock.lock();
         try {
+            final List<Pending> rejected = new ArrayList<>(bySequence.size());
+            final Iterator<Pending> all = List.copyOf(bySequence.values()).iterator();
             backlog = false;
-            for (Pending pending : List.copyOf(bySequence.values())) {
+            while (all.hasNext()) {
+                final Pending pending = all.next();
                 if (pending.unsent) {
                     final TidemarkException failure = pending.sendFailure;
                     if (failure != null && !failure.retriable() && !failure.outcomeUnknown()) {
@@ -166,11 +193,9 @@ final class Submissions<R> {
                     }
                 }
             }
+            return rejected;
         } finally {
             lock.unlock();
-        }
-        for (Pending pending : rejected) {
-            pending.fail(Objects.requireNonNull(pending.sendFailure));
         }
     }
 
@@ -182,6 +207,7 @@ final class Submissions<R> {
             if (pending == null) {
                 return;
             }
+            completing = pending;
             remove(pending);
         } finally {
             lock.unlock();
@@ -190,6 +216,15 @@ final class Submissions<R> {
             machine.complete(pending.future, outcome.result());
         } else {
             pending.future.completeExceptionally(failureOf(pending, outcome.status()));
+        }
+        completing = null;
+    }
+
+    /** Fails the command whose completion an error has interrupted. */
+    void failCompleting(TidemarkException reason) {
+        final Pending pending = completing;
+        if (pending != null) {
+            pending.fail(reason);
         }
     }
 
@@ -236,14 +271,16 @@ final class Submissions<R> {
     }
 
     void expire(long nowNs) {
-        for (Pending pending : removeUntil(nowNs)) {
-            final TidemarkException failure = pending.sendFailure;
-            pending.fail(new DeliveryTimeoutException(
-                    ErrorCode.REQUEST_TIMED_OUT,
-                    "the command timed out: " + host.describe()
-                            + (failure == null ? "" : "; last error: " + failure.getMessage()),
-                    pending.isOutcomeUnknown()));
-        }
+        Persistently.forEach(this::timeOut, removeUntil(nowNs));
+    }
+
+    private void timeOut(Pending pending) {
+        final TidemarkException failure = pending.sendFailure;
+        pending.fail(new DeliveryTimeoutException(
+                ErrorCode.REQUEST_TIMED_OUT,
+                "the command timed out: " + host.describe()
+                        + (failure == null ? "" : "; last error: " + failure.getMessage()),
+                pending.isOutcomeUnknown()));
     }
 
     /** Rejects further commands, and lets the pending ones complete until the deadline. */
@@ -258,7 +295,7 @@ final class Submissions<R> {
         } finally {
             lock.unlock();
         }
-        removeUntil(host.deadlineNs()).forEach(pending -> pending.fail(reason));
+        Persistently.forEach(pending -> pending.fail(reason), removeUntil(host.deadlineNs()));
     }
 
     /** Deadlines increase with the sequence, except by the time that a caller waited for room. */
@@ -268,7 +305,9 @@ final class Submissions<R> {
             final List<Pending> due = bySequence.values().stream()
                     .takeWhile(pending -> pending.deadlineNs - deadlineNs <= 0)
                     .toList();
-            due.forEach(this::remove);
+            for (int i = 0; i < due.size(); i++) {
+                remove(due.get(i));
+            }
             return due;
         } finally {
             lock.unlock();

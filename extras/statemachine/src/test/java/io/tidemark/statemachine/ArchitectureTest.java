@@ -15,7 +15,8 @@ class ArchitectureTest {
         noClasses()
                 .should()
                 .dependOnClassesThat()
-                .haveNameMatching("io\\.tidemark\\.(?!statemachine\\.|(client|broker|log)\\.[A-Z]|wire\\.ErrorCode).*")
+                .haveNameMatching("io\\.tidemark\\.(?!statemachine\\.|log\\.thread\\.|"
+                        + "(client|broker|log)\\.[A-Z]|wire\\.ErrorCode).*")
                 .check(MAIN);
     }
 
