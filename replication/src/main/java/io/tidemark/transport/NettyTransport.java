@@ -121,14 +121,6 @@ public final class NettyTransport implements Transport {
         return PlatformDependent.maxDirectMemory();
     }
 
-    /**
-     * Creates an unstarted thread for a transport's owner. Netty recycles objects only on such threads, and allocates
-     * for each write on others.
-     */
-    public static Thread newThread(String name, Runnable task) {
-        return new FastThreadLocalThread(task, name);
-    }
-
     /** Creates a runner for a transport's owner. Netty recycles objects only on its threads. */
     public static Runner runner(String name) {
         return new Runner(name, FastThreadLocalThread::new);

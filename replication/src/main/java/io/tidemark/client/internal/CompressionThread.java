@@ -15,8 +15,7 @@ final class CompressionThread implements Executor, ClientTask {
     private static final Duration IDLE_TIME = Duration.ofSeconds(10);
     private static final long STOP_WAIT_MS = 500;
 
-    private final Runner runner =
-            new Runner("tidemark-compression", (group, task, name) -> NettyTransport.newThread(name, task));
+    private final Runner runner = NettyTransport.runner("tidemark-compression");
     /** The producers submit a task only after the previous one has run out of batches. */
     private final Workers workers;
 

@@ -20,8 +20,7 @@ public final class BrokerDiscovery {
     private static final long CLOSE_WAIT_MS = 500;
 
     private final Supplier<List<HostPort>> source;
-    private final Runner runner =
-            new Runner("tidemark-client-discovery", (group, task, name) -> NettyTransport.newThread(name, task));
+    private final Runner runner = NettyTransport.runner("tidemark-client-discovery");
     private volatile List<HostPort> found = List.of();
     private @Nullable Thread reader;
     private long dueAfterNs = PAUSE_MIN_NS;

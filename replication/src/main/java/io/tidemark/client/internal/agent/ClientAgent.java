@@ -100,7 +100,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private final AtomicInteger progress = new AtomicInteger();
     private final ClientMetrics metrics = new ClientMetrics();
     private final FailureLog failures = new FailureLog();
-    private final Runner runner = new Runner(ROLE, (group, task, name) -> NettyTransport.newThread(name, task));
+    private final Runner runner = NettyTransport.runner(ROLE);
     private final Runnable cleanup = this::onClose;
     private final CompletableFuture<ClientClosedException> failed = new CompletableFuture<>();
     private final AtomicBoolean isCleanedByCaller = new AtomicBoolean();
