@@ -144,7 +144,7 @@ final class EmbeddedServer implements CoordinationServer {
             boolean runs = !membership.identity().isRemoved();
             while (runs) {
                 runPeer(membership);
-                runs = !membership.identity().isRemoved() && (failure.get() == null ? awaitThreads() : awaitSpace());
+                runs = !membership.identity().isRemoved() && (failure.get() == null ? awaitRelease(membership) : awaitSpace());
             }
             if (membership.identity().isRemoved()) {
                 leave(membership);
@@ -155,12 +155,25 @@ final class EmbeddedServer implements CoordinationServer {
         reportEnd();
     }
 
-    /** Returns whether the next peer should start. */
-    private boolean awaitThreads() {
+    /** Waits until the next peer can use the files and ports. Returns whether it should start. */
+    private boolean awaitRelease(Membership membership) throws InterruptedException {
+        // Netty's threads take seconds to end, and the others may need an added member for their quorum.
+        if (!membership.hasData() && !stopRequest.await(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS) && hasFreePorts()) {
+            return true;
+        }
         if (stopRequest.getCount() > 0) {
             var unused = threads.awaitEnd();
         }
         return stopRequest.getCount() > 0;
+    }
+
+    private boolean hasFreePorts() {
+        try {
+            addresses.requireFreePorts();
+            return true;
+        } catch (CoordinationException stillBound) {
+            return false;
+        }
     }
 
     /** A broker that is running keeps running without its member. */

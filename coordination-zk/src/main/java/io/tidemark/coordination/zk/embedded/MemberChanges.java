@@ -14,6 +14,7 @@ import io.tidemark.coordination.zk.ZkCoordinationProvider;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import io.tidemark.coordination.zk.embedded.Survey.NotYet;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -29,6 +30,7 @@ import java.util.stream.Stream;
  */
 final class MemberChanges implements CoordinationMembers {
     private static final long PAUSE_MS = 200;
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(8);
 
     /** A client learns a list when it reconnects, within two seconds. It may know only the leaving member. */
     private static final long CLIENTS_MS = 3_000;
@@ -69,6 +71,7 @@ final class MemberChanges implements CoordinationMembers {
             if (!survey.stateOf(added).isVoting()) {
                 throw new NotYet("it was added, and does not vote yet: members=" + survey.describe());
             }
+            survey.requireSettled();
             return isNew;
         });
     }
@@ -191,7 +194,7 @@ final class MemberChanges implements CoordinationMembers {
                 .map(member -> member.member().toString())
                 .collect(Collectors.joining(",", "zk://", uri.clientUri().getRawPath())));
         Identity ensemble = survey.reference().identity();
-        try (Coordination client = new ZkCoordinationProvider().open(servers, config)) {
+        try (Coordination client = new ZkCoordinationProvider().open(servers, forOneAttempt())) {
             Optional<Entry> stored = result(client.get(Roster.CHANGE_KEY, ReadMode.LINEARIZABLE));
             Roster pending = stored.isEmpty()
                     ? null
@@ -206,6 +209,19 @@ final class MemberChanges implements CoordinationMembers {
             }
         }
         return new NotYet("the members have not adopted the change yet: members=" + survey.describe());
+    }
+
+    /** The change closes the connection, after which a long timeout would only delay the next survey. */
+    private CoordinationConfig forOneAttempt() {
+        return new CoordinationConfig(
+                config.callbackExecutor(),
+                ATTEMPT_TIMEOUT,
+                config.connectTimeout(),
+                config.nanoClock(),
+                config.clientName(),
+                config.callbackErrorHandler(),
+                config.credentials(),
+                config.tls());
     }
 
     private static <T> T result(CompletionStage<T> call) throws NotYet, InterruptedException {

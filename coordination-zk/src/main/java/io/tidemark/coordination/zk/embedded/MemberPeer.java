@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A member without data may have lost transactions that it acknowledged, so its vote could elect a leader that lacks
  * them. So may one that was restored from a copy. {@link Membership} decides when a member abstains. The peer's thread
- * writes the volatile field.
+ * writes the volatile fields.
  */
 final class MemberPeer extends QuorumPeer {
     /** ZooKeeper counts neither the vote nor the epoch acknowledgement of a member that reports this zxid. */
@@ -59,13 +59,13 @@ final class MemberPeer extends QuorumPeer {
     private static final int FAST_LEADER_ELECTION = 3;
 
     private final Membership membership;
-    private final Roster roster;
     private final Member own;
     private final MemberAddresses addresses;
     private final Consumer<Throwable> onFailure;
     private final @Nullable TlsConfig tls;
     private @Nullable TlsClientPort tlsPort;
     private @Nullable ZKDatabase database;
+    private volatile Roster roster;
     private volatile @Nullable Member withOtherList;
 
     MemberPeer(
@@ -112,12 +112,7 @@ final class MemberPeer extends QuorumPeer {
         if (tls != null) {
             var unused = TlsMaterial.read(tls);
         }
-        Map<Long, QuorumServer> servers = new HashMap<>();
-        for (Member member : roster.all()) {
-            String address = member.host() + ":" + member.quorumPort() + ":" + member.electionPort();
-            servers.put(member.serverId(), new QuorumServer(member.serverId(), address));
-        }
-        setQuorumVerifier(verifier(servers), false);
+        setQuorumVerifier(verifier(roster), false);
         initConfigInZKDatabase();
         tlsPort = tls == null ? null : new TlsClientPort(tls);
         ServerCnxnFactory clients = tlsPort == null ? new NIOServerCnxnFactory() : tlsPort.factory();
@@ -128,7 +123,12 @@ final class MemberPeer extends QuorumPeer {
     }
 
     /** ZooKeeper publishes the verifier's text in a node. Clients find a changed list there, in a comment. */
-    private QuorumVerifier verifier(Map<Long, QuorumServer> servers) {
+    private static QuorumVerifier verifier(Roster roster) throws ConfigException {
+        Map<Long, QuorumServer> servers = new HashMap<>();
+        for (Member member : roster.all()) {
+            String address = member.host() + ":" + member.quorumPort() + ":" + member.electionPort();
+            servers.put(member.serverId(), new QuorumServer(member.serverId(), address));
+        }
         String published = roster.version() == 0
                 ? ""
                 : roster.all().stream()
@@ -140,6 +140,39 @@ final class MemberPeer extends QuorumPeer {
                 return super.toString() + published;
             }
         };
+    }
+
+    boolean runsWith(Roster list) {
+        return roster.equals(list);
+    }
+
+    /** Makes a leader or a follower start an election, as ZooKeeper does when one of its threads fails. */
+    void leaveQuorum() {
+        ZooKeeperServer server = getActiveServer();
+        if (server != null && server.isRunning()) {
+            server.getZooKeeperServerListener().notifyStopping("member list", 0);
+        }
+    }
+
+    /** Runs before a round of an election, so that votes and acknowledgements of two lists are never added up. */
+    private void takeCurrentList() {
+        Roster current = membership.roster();
+        if (runsWith(current)) {
+            return;
+        }
+        try {
+            QuorumVerifier verifier = verifier(current);
+            // The setter wants a higher version, which would start ZooKeeper's own reconfiguration.
+            synchronized (Internals.get(QuorumPeer.class, "QV_LOCK", this)) {
+                Internals.set(QuorumPeer.class, "quorumVerifier", this, verifier);
+                Internals.set(QuorumPeer.class, "lastSeenQuorumVerifier", this, verifier);
+            }
+        } catch (ConfigException invalid) {
+            onFailure.accept(invalid);
+            throw new IllegalStateException(invalid);
+        }
+        roster = current;
+        getQuorumCnxManager().softHalt();
     }
 
     /** Stops the server and waits for the peer's thread. */
@@ -237,14 +270,16 @@ final class MemberPeer extends QuorumPeer {
         return new Election() {
             @Override
             public Vote lookForLeader() throws InterruptedException {
-                try {
+                while (true) {
+                    takeCurrentList();
                     votes.beginRound();
-                    return election.lookForLeader();
-                } catch (VoteFilter.MayVote stoppedAbstaining) {
-                    votes.beginRound();
-                    return election.lookForLeader();
-                } finally {
-                    withOtherList = null;
+                    try {
+                        return election.lookForLeader();
+                    } catch (VoteFilter.NextRound changed) {
+                        continue;
+                    } finally {
+                        withOtherList = null;
+                    }
                 }
             }
 

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a member's identity current, and decides whether it may vote. It outlives the peers: each runs with one member
- * list, and is replaced when that changes.
+ * Keeps a member's identity current, and decides whether it may vote. It outlives the peers, which are
+ * replaced after a full disk, and when a member must stop voting or gets another server id.
  *
  * <p>The member's own thread calls {@link #load} and {@link #step}, and the peer's thread the methods for epochs. They
  * write under this object's lock. Connection threads only read, and never wait for a disk.
@@ -33,6 +33,8 @@ final class Membership {
 
     /** Lets an ensemble that has grown from this one member greet it before it starts a new one. */
     private static final long ALONE_NS = TimeUnit.MILLISECONDS.toNanos(3 * Greeter.SHORT_PAUSE_MS);
+
+    private static final long SWITCH_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final MemberList uri;
     private final CoordinationServer.Config config;
@@ -50,6 +52,7 @@ final class Membership {
     private volatile List<Greeter> greeters = List.of();
     private List<Member> unreachable = List.of();
     private boolean hasAdopted;
+    private long adoptedNs;
     private long startNs;
     private long nextMarkNs;
 
@@ -82,6 +85,7 @@ final class Membership {
     }
 
     void startGreeting() {
+        greeters.forEach(Greeter::close);
         greeters = others().map(member ->
                         Greeter.start(member, this, config.security().tls().orElse(null)))
                 .toList();
@@ -111,9 +115,7 @@ final class Membership {
         Identity own = identity;
         MemberPeer running = peer;
         Long sinceNs = servingSinceNs;
-        boolean isServing = sinceNs != null
-                && running != null
-                && running.members().equals(own.roster().all());
+        boolean isServing = sinceNs != null && running != null && running.runsWith(own.roster());
         return new Greeting(
                 own.ensemble().isEmpty() ? own.withIds(derivedId, own.cluster()) : own,
                 config.clusterId().get().orElse(""),
@@ -122,6 +124,12 @@ final class Membership {
                 isServing ? TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - Objects.requireNonNull(sinceNs)) : -1,
                 running != null && running.leader != null,
                 awaited);
+    }
+
+    /** A connection is only as good as the list by which the peer counts. */
+    boolean admits(Greeting own, Greeting theirs) {
+        MemberPeer running = peer;
+        return running != null && running.runsWith(own.roster()) && own.admits(theirs);
     }
 
     void heard(Member sender, Greeting theirs) {
@@ -193,6 +201,11 @@ final class Membership {
     /** Acts on the data and the greetings. Returns false if the peer must be replaced. */
     synchronized boolean step(MemberPeer running) throws IOException {
         long nowNs = nanoClock.getAsLong();
+        if (!running.runsWith(roster())) {
+            running.leaveQuorum();
+            // A peer that is between an election and a quorum does not react.
+            return nowNs - adoptedNs < SWITCH_NS;
+        }
         boolean hasQuorum = running.hasQuorum();
         if (hasQuorum != (servingSinceNs != null)) {
             servingSinceNs = hasQuorum ? nowNs : null;
@@ -210,10 +223,13 @@ final class Membership {
         Standing standing = standing();
         Roster committed = running.committedChange(uri.chroot(), standing.own().identity());
         if (committed != null && adopt(running, committed)) {
-            return false;
+            return !identity.isRemoved();
         }
         Greeting informed = standing.bestInformed().orElse(null);
-        if (informed != null && (hasData() ? adopt(running, informed.roster()) : adoptWhileEmpty(informed))) {
+        if (informed != null && hasData() && adopt(running, informed.roster())) {
+            return !identity.isRemoved();
+        }
+        if (informed != null && !hasData() && adoptWhileEmpty(informed)) {
             return false;
         }
         if (standing.isRefuted()) {
@@ -275,7 +291,11 @@ final class Membership {
         if (next.version() <= roster().version()) {
             return false;
         }
-        store(running, identity.with(identity.own(), next));
+        servingSinceNs = null;
+        write(running, identity.with(identity.own(), next));
+        adoptedNs = nanoClock.getAsLong();
+        startGreeting();
+        running.leaveQuorum();
         LOG.info("the embedded ZooKeeper has a new member list: members={}, version={}", next, next.version());
         return true;
     }

@@ -143,7 +143,7 @@ final class PeerPorts extends QuorumCnxManager {
         Greeting own = membership.greeting();
         Greeting theirs = GreetingWire.exchange(socket, own);
         membership.heard(to, theirs);
-        return own.admits(theirs) && theirs.member().serverId() == to.serverId();
+        return membership.admits(own, theirs) && theirs.member().serverId() == to.serverId();
     }
 
     private static boolean answer(Socket socket, DataInputStream input, Membership membership) throws IOException {
@@ -153,7 +153,7 @@ final class PeerPorts extends QuorumCnxManager {
             membership.heard(theirs.member(), theirs);
         }
         GreetingWire.write(socket, own);
-        return theirs != null && own.admits(theirs);
+        return theirs != null && membership.admits(own, theirs);
     }
 
     static void closeQuietly(@Nullable Socket socket) {

@@ -36,8 +36,8 @@ final class VoteFilter extends LinkedBlockingQueue<Notification> {
     private final Set<Long> emptyMembers = new HashSet<>();
     private boolean abstains;
 
-    /** Ends the election round of a member that may vote from here on. */
-    static final class MayVote extends RuntimeException {}
+    /** Ends the election round of a member that may vote from here on, or has a new list. */
+    static final class NextRound extends RuntimeException {}
 
     VoteFilter(MemberPeer peer, Membership membership) {
         super(CAPACITY);
@@ -53,12 +53,12 @@ final class VoteFilter extends LinkedBlockingQueue<Notification> {
     public @Nullable Notification poll(long timeout, TimeUnit unit) throws InterruptedException {
         long deadlineNs = nanoClock.getAsLong() + Math.min(unit.toNanos(timeout), POLL_NS_MAX);
         while (true) {
-            if (abstains && !membership.abstains()) {
-                throw new MayVote();
+            if ((abstains && !membership.abstains()) || !peer.runsWith(membership.roster())) {
+                throw new NextRound();
             }
             long leftNs = deadlineNs - nanoClock.getAsLong();
-            Notification vote = super.poll(abstains ? Math.min(leftNs, CHECK_NS) : leftNs, TimeUnit.NANOSECONDS);
-            if (vote == null ? !abstains || leftNs <= CHECK_NS : counts(vote)) {
+            Notification vote = super.poll(Math.min(leftNs, CHECK_NS), TimeUnit.NANOSECONDS);
+            if (vote == null ? leftNs <= CHECK_NS : counts(vote)) {
                 return vote;
             }
         }
