@@ -89,7 +89,8 @@ final class IdentityFile implements Closeable {
     }
 
     /** Returns null if the directory is new, or was written by release 99287f3b. */
-    private @Nullable Identity read() throws IOException {
+    @Nullable
+    Identity read() throws IOException {
         if (!Files.exists(file)) {
             return null;
         }

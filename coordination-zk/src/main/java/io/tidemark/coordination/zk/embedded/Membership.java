@@ -39,6 +39,7 @@ final class Membership {
     private final MemberList uri;
     private final CoordinationServer.Config config;
     private final IdentityFile file;
+    private final @Nullable Identity storedAtStart;
     private final Contacts contacts = new Contacts();
     private final LongSupplier nanoClock = SystemSeam.nanoClock();
     private volatile Identity identity;
@@ -62,6 +63,7 @@ final class Membership {
         this.config = config;
         this.file = file;
         identity = file.resolve(uri, config.id());
+        storedAtStart = file.read();
     }
 
     /** Prepares a run of a peer, after the directory was repaired. */
@@ -277,7 +279,24 @@ final class Membership {
         }
     }
 
+    /** The URI may name the address of a replacement that has not happened yet. The others then keep the stored one. */
+    private void preferStoredAddresses(Standing standing, long nowNs) {
+        Identity stored = storedAtStart;
+        if (stored == null || !hasData() || !stored.own().equals(identity.own())) {
+            return;
+        }
+        Roster list = stored.roster();
+        if (list.version() == roster().version()
+                && !list.equals(roster())
+                && standing.fellows().stream().anyMatch(other -> list.isSameAs(other.roster()))) {
+            identity = identity.with(identity.own(), list);
+            adoptedNs = nowNs;
+            startGreeting();
+        }
+    }
+
     private void withoutQuorum(Standing standing, long nowNs) {
+        preferStoredAddresses(standing, nowNs);
         Position best = identity.copy() == Copy.SUSPECTED ? standing.mostRecentOfAll() : null;
         if (best != null) {
             floor = best;

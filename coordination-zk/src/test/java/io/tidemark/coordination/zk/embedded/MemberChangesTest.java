@@ -166,6 +166,10 @@ class MemberChangesTest {
 
             String second =
                     TestEnsemble.uri(List.of(ensemble.ports.get(0), ensemble.ports.get(1), ensemble.ports.get(3)));
+            // A host gets the new URI too early.
+            ensemble.stop(2);
+            start(ensemble, second, 2);
+            ensemble.awaitJoined();
             ensemble.start(second, ensemble.config(3, root.resolve("new"), Optional.empty()));
             assertTrue(members.replace(3, 3, moved));
             assertFalse(members.replace(3, 3, moved));
