@@ -227,8 +227,8 @@ public final class BrokerConnection implements ConnectionHandler {
 
     void flush() {
         if (dirty && connection != null) {
-            dirty = false;
             connection.flush();
+            dirty = false;
         }
     }
 
