@@ -1,5 +1,6 @@
 package io.tidemark.tools.log;
 
+import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.log.Log;
 import io.tidemark.log.SalvageProgress;
 import io.tidemark.log.SalvageReport;
@@ -60,7 +61,7 @@ final class LogSalvageCommand extends Subcommand implements Callable<Integer> {
     }
 
     private boolean isInBrokersDirectory() {
-        return Files.exists(path.toAbsolutePath().normalize().resolveSibling(BROKERS_FILE));
+        return LocalFiles.exists(path.toAbsolutePath().normalize().resolveSibling(BROKERS_FILE));
     }
 
     private void show(long checkedBytes, long totalBytes) {

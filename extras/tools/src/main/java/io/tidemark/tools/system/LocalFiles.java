@@ -32,6 +32,10 @@ public final class LocalFiles {
         }
     }
 
+    public static boolean exists(Path file) {
+        return Files.exists(file);
+    }
+
     /** Deletes a file if it exists. */
     public static void delete(Path file) {
         try {
