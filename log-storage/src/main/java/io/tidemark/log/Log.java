@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import java.util.Optional;
 import io.tidemark.log.core.GuardedWrites;
 import io.tidemark.log.core.LogAppender;
 import io.tidemark.log.core.LogFlusher;
@@ -839,20 +840,19 @@ public final class Log implements AutoCloseable {
             if (isReleased) {
                 return;
             }
-            final StorageException problem;
+            final Optional<StorageException> problem;
             try {
-                synchronized (ownership.closeLock()) {
-                    ownership.awaitWriter();
+                problem = ownership.close(() -> {
                     synchronized (state.flushLock()) {
-                        problem = maintenance.finish();
+                        return Optional.ofNullable(maintenance.finish());
                     }
-                }
+                });
             } finally {
                 announceClosed();
             }
             isReleased = true;
-            if (problem != null) {
-                throw problem;
+            if (problem.isPresent()) {
+                throw problem.get();
             }
         }
     }

@@ -239,7 +239,7 @@ class DurabilityTest {
             for (final Thread appender : appenders) {
                 while (appender.isAlive()
                         && appender.getState() != Thread.State.WAITING
-                        && appender.getState() != Thread.State.BLOCKED) {
+                        && appender.getState() != Thread.State.TIMED_WAITING) {
                     Thread.onSpinWait();
                 }
             }

@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import java.util.Optional;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
@@ -333,14 +334,21 @@ public final class LogMaintenance {
 
     /** Waits for the owner, then releases files and mappings without writing. */
     public void abandon() throws IOException {
-        synchronized (ownership.closeLock()) {
-            ownership.awaitWriter();
+        final Optional<IOException> problem = ownership.close(() -> {
             synchronized (state.flushLock()) {
-                if (!state.isClosed()) {
-                    state.markClosed();
-                    flusher.retireAll();
+                try {
+                    if (!state.isClosed()) {
+                        state.markClosed();
+                        flusher.retireAll();
+                    }
+                    return Optional.empty();
+                } catch (final IOException e) {
+                    return Optional.of(e);
                 }
             }
+        });
+        if (problem.isPresent()) {
+            throw problem.get();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import java.util.function.Supplier;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Headroom;
 import java.lang.invoke.MethodHandles;
@@ -19,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  * checks for a close; the closer announces itself and then checks for the owner. A full fence on each side ensures that
  * one sees the other.
  *
- * <p>Leaving needs no method call, because any call can overflow the application's stack. That is why the lock is a
- * monitor.
+ * <p>Leaving needs no method call, because any call can overflow the application's stack.
  */
 public final class WriterGuard {
     /** A change to the log. The parameters pass its arguments without allocating. */
@@ -51,7 +51,7 @@ public final class WriterGuard {
     private final boolean isShared;
     private final Runnable onOwnerEnded;
     /** Held to change the owner, or to work on a log without one. */
-    private final Object lock = new Object();
+    private final WriterLock lock = new WriterLock();
 
     private volatile @Nullable Thread owner;
     /** Depth of the owner's nested calls. Written only by the owner. */
@@ -77,15 +77,7 @@ public final class WriterGuard {
     public <A, B> long write(
             Write<A, B> write, @Nullable A first, @Nullable B second, long number, int index, int length) {
         if (isShared) {
-            synchronized (lock) {
-                try {
-                    checkStack();
-                    return write.apply(first, second, number, index, length);
-                } catch (final StackOverflowError e) {
-                    stackChecksLeft = STACK_CHECKS;
-                    throw e;
-                }
-            }
+            return locked(write, first, second, number, index, length);
         }
         if (owner != Thread.currentThread()) {
             claim();
@@ -110,6 +102,35 @@ public final class WriterGuard {
         }
     }
 
+    private <A, B> long locked(
+            Write<A, B> write, @Nullable A first, @Nullable B second, long number, int index, int length) {
+        final boolean isOutermost = lock.acquire();
+        try {
+            checkStack();
+            return write.apply(first, second, number, index, length);
+        } catch (final StackOverflowError e) {
+            stackChecksLeft = STACK_CHECKS;
+            throw e;
+        } finally {
+            if (isOutermost) {
+                lock.holder = null;
+                lock.wakeNext();
+            }
+        }
+    }
+
+    private <T> T locked(Supplier<T> work) {
+        final boolean isOutermost = lock.acquire();
+        try {
+            return work.get();
+        } finally {
+            if (isOutermost) {
+                lock.holder = null;
+                lock.wakeNext();
+            }
+        }
+    }
+
     /** A thread that unwinds an overflow may append at every depth, and one of those would stop halfway. */
     private void checkStack() {
         if (stackChecksLeft > 0) {
@@ -121,14 +142,12 @@ public final class WriterGuard {
     /** Waits for the close to finish, so that the owner then sees a closed log. */
     private void awaitClosed() {
         INSIDE.setRelease(this, 0);
-        synchronized (lock) {
-            inside = 1;
-        }
+        locked(() -> inside = 1);
     }
 
     private void claim() {
         awaitOwnerEnd();
-        synchronized (lock) {
+        locked(() -> {
             forgetEndedOwner();
             final Thread other = owner;
             if (other != null) {
@@ -137,7 +156,8 @@ public final class WriterGuard {
                         + "; append from one thread, or call releaseOwnership() on the owner thread first");
             }
             owner = Thread.currentThread();
-        }
+            return true;
+        });
     }
 
     private void awaitOwnerEnd() {
@@ -168,13 +188,15 @@ public final class WriterGuard {
         }
     }
 
-    /** Returns the monitor to hold for a close. It blocks new appends once {@link #awaitWriter} has returned. */
-    public Object closeLock() {
-        return lock;
+    /** Waits for an append in progress, and runs a close while it blocks new ones. */
+    public <T> T close(Supplier<T> work) {
+        return locked(() -> {
+            awaitWriter();
+            return work.get();
+        });
     }
 
-    /** Waits for an append in progress. Requires {@link #closeLock}. */
-    public void awaitWriter() {
+    private void awaitWriter() {
         isClosing = true;
         final Thread other = owner;
         if (other != null && other != Thread.currentThread()) {
@@ -187,9 +209,10 @@ public final class WriterGuard {
     /** Lets another thread become the owner; has no effect if the caller is not the owner. */
     public void releaseOwnership() {
         if (owner == Thread.currentThread()) {
-            synchronized (lock) {
+            locked(() -> {
                 owner = null;
-            }
+                return true;
+            });
         }
     }
 
@@ -199,13 +222,13 @@ public final class WriterGuard {
 
     /** Runs the work if the caller is the owner or there is none, and returns whether it ran. */
     boolean tryRun(Runnable work) {
-        synchronized (lock) {
+        return locked(() -> {
             forgetEndedOwner();
             if (owner != null && owner != Thread.currentThread()) {
                 return false;
             }
             work.run();
             return true;
-        }
+        });
     }
 }
