@@ -626,6 +626,24 @@ public final class Log implements AutoCloseable {
     }
 
     /**
+     * Returns the offset after the last tombstone that compaction has removed, or 0. It rises before the removal, so a
+     * reader of {@linkplain LogSlice slices} checks it after a read. Tails do that themselves, and throw {@link
+     * MissedTombstonesException}. Thread-safe; does not block.
+     */
+    public long tombstonesRemovedBelow() {
+        return state.removedBelow();
+    }
+
+    /**
+     * Raises {@link #tombstonesRemovedBelow()} to that of the log from which this one is copied. Maintenance stores it
+     * when it next checks whether to compact the log. Owner thread; does not block.
+     */
+    public void inheritTombstoneRemoval(long removedBelow) {
+        LogState.requireOffset(removedBelow);
+        state.raiseRemovedBelow(removedBelow);
+    }
+
+    /**
      * Makes maintenance run {@link #deleteRecordsBefore} once the high watermark allows it. Truncating or closing the
      * log cancels the request. Thread-safe; does not block.
      *

@@ -6,6 +6,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.core.LogFlusher;
 import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.ReaderStarts;
 import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
@@ -37,6 +38,7 @@ public final class LogPositions {
     private final LogFlusher flusher;
     private final Path directory;
     private final PositionsFile file;
+    private final ReaderStarts starts;
     private final Object lock = new Object();
     /** The position of the latest tail of each name. Guarded by {@code lock}. */
     private final Map<String, TailPosition> tails = new HashMap<>();
@@ -49,6 +51,7 @@ public final class LogPositions {
         this.state = state;
         directory = state.files().directory().resolveSibling("");
         file = new PositionsFile(state.files().fileSystem(), directory);
+        starts = new ReaderStarts(state);
         state.markStandalone();
         if (log.recoveryReport().scanned() || log.recoveryReport().lostOffsets() > 0) {
             recordRecoveredEnd();
@@ -95,11 +98,17 @@ public final class LogPositions {
             if (offset > end) {
                 throw new OffsetOutOfRangeException(log.partition().toString(), offset, log.logStartOffset(), end);
             }
-            if (positions.put(name, offset) == null && positions.size() > NAMES_MAX) {
+            final Long previous = positions.put(name, offset);
+            if (previous == null && positions.size() > NAMES_MAX) {
                 throw new IllegalStateException(
                         "too many positions: name=" + name + ", max=" + NAMES_MAX + "; delete unused ones");
             }
             log.flush(offset);
+            try {
+                starts.onCommit(name, offset, previous == null ? -1 : previous, tails.get(name));
+            } catch (final IOException e) {
+                throw LogDirectories.failed("positions cannot be written", directory, e);
+            }
             write(positions);
         }
     }
@@ -134,7 +143,7 @@ public final class LogPositions {
     /**
      * Opens a tail at a stored position, or at the log start if there is none. The tail commits nothing itself. It
      * throws {@link OffsetOutOfRangeException} if unread records were deleted, or records that it has read were
-     * truncated.
+     * truncated, and {@link MissedTombstonesException} if compaction has removed tombstones that the reader needs.
      */
     public LogTail tail(String name) {
         synchronized (lock) {
@@ -142,12 +151,20 @@ public final class LogPositions {
             final LogView view = state.view();
             // A truncation may be waiting for the lock to lower the stored position.
             final long offset = Math.min(committed.orElse(view.startOffset()), view.endOffset());
-            final TailPosition position = new TailPosition(offset, view.generation());
+            final TailPosition position = new TailPosition(offset, view.generation(), committed.isEmpty() ? TailPosition.NOT_BEGUN : safeBelow(name, offset));
             if (tails.size() >= NAMES_MAX) {
                 tails.values().removeIf(TailPosition::isClosed);
             }
             tails.put(name, position);
             return new LogTail(log, state, position);
+        }
+    }
+
+    private long safeBelow(String name, long offset) {
+        try {
+            return starts.safeBelow(name, offset);
+        } catch (final IOException e) {
+            throw LogDirectories.failed("positions cannot be read", directory, e);
         }
     }
 
@@ -159,6 +176,11 @@ public final class LogPositions {
             final boolean existed = positions.remove(name) != null;
             if (existed || isUncertain) {
                 write(positions);
+            }
+            try {
+                starts.onDelete(name);
+            } catch (final IOException e) {
+                throw LogDirectories.failed("positions cannot be written", directory, e);
             }
             return existed;
         }
@@ -193,6 +215,7 @@ public final class LogPositions {
                     positions.replaceAll((name, offset) -> Math.min(offset, end));
                     store(positions);
                 }
+                starts.lowerTo(end);
                 state.bounds().raise(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
             } catch (final CorruptLogException e) {
                 // The records stay available. Every call that needs a position throws.

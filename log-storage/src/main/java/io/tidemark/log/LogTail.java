@@ -28,6 +28,9 @@ import org.agrona.DirectBuffer;
  * <p>At offsets whose records salvage has removed, a call throws {@link LostRecordsException} and moves the position
  * past them.
  *
+ * <p>If compaction has removed a tombstone that this tail needs and has not read, every read throws {@link
+ * MissedTombstonesException} until a {@link #seek}.
+ *
  * <p>Control batches and the records of aborted Kafka transactions are skipped. Records of a transaction that has no
  * marker in the log are returned.
  */
@@ -61,7 +64,7 @@ public final class LogTail implements AutoCloseable {
     private boolean isTorn;
 
     LogTail(Log log, LogState state, long fromOffset) {
-        this(log, state, new TailPosition(fromOffset, state.view().generation()));
+        this(log, state, new TailPosition(fromOffset, state.view().generation(), state.safeBelowAt(fromOffset)));
     }
 
     LogTail(Log log, LogState state, TailPosition position) {
@@ -113,7 +116,7 @@ public final class LogTail implements AutoCloseable {
         enter();
         discard();
         window.shrink();
-        position.reset(offset, state.view().generation());
+        position.reset(offset, state.view().generation(), state.safeBelowAt(offset));
         guard.leave();
     }
 
@@ -450,10 +453,12 @@ public final class LogTail implements AutoCloseable {
         discard();
         // Captured before the read, so that any later change is detected.
         readEnd = visibleEnd();
+        final long safeBelow = state.safeBelow();
         try {
             if (!reader.readAt(position, isFlushedOnly, slice)) {
                 return false;
             }
+            position.onRead(state.partition(), safeBelow, skipsLost ? 0 : state.removedBelow());
             readFrom = slice.index();
             slice.moveTo(window);
             hasRead = true;

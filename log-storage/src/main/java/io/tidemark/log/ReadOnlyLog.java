@@ -28,7 +28,7 @@ import org.agrona.concurrent.NanoClock;
  * {@link IllegalStateException} after {@link #close()}.
  */
 public final class ReadOnlyLog implements AutoCloseable {
-    private static final Pattern BOOKMARK = Pattern.compile("(\\d{1,19}):(\\d{1,18}):([0-9a-f-]{36}|)");
+    private static final Pattern BOOKMARK = Pattern.compile("(\\d{1,19}):(\\d{1,18}):([0-9a-f-]{36}|)(?::(\\d{1,19}))?");
 
     private final Path directory;
     private final DirectoryReader reader;
@@ -75,7 +75,7 @@ public final class ReadOnlyLog implements AutoCloseable {
      * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
      */
     public List<LogRecord> read(long fromOffset, int recordsMax) {
-        try (ReadOnlyTail tail = tail(fromOffset)) {
+        try (ReadOnlyTail tail = tail(fromOffset, TailPosition.NOT_BEGUN)) {
             return tail.take(recordsMax);
         }
     }
@@ -83,16 +83,26 @@ public final class ReadOnlyLog implements AutoCloseable {
     /** Opens a reader that starts at the given offset and waits for new records. */
     public ReadOnlyTail tail(long fromOffset) {
         requireOpen();
+        return tail(fromOffset, safeBelowAt(fromOffset));
+    }
+
+    /** Returns the {@link TailPosition#safeBelow()} of a reader that is placed at an offset now. */
+    long safeBelowAt(long offset) {
+        return offset <= 0 || offset <= reader.startOffset() ? TailPosition.NOT_BEGUN : reader.compaction().safeBelow();
+    }
+
+    private ReadOnlyTail tail(long fromOffset, long safeBelow) {
+        requireOpen();
         return new ReadOnlyTail(
                 this,
                 reader,
                 clock,
-                new TailPosition(fromOffset, reader.truncations().generation()));
+                new TailPosition(fromOffset, reader.truncations().generation(), safeBelow));
     }
 
     /**
      * Opens a reader at a {@linkplain ReadOnlyTail#bookmark() bookmark}. Unlike one opened at an offset, it reports a
-     * truncation or a loss of records that happened since the bookmark was taken.
+     * truncation, a loss of records or a removal of unread tombstones that happened since the bookmark was taken.
      *
      * @throws IllegalArgumentException if the text is not a bookmark
      * @throws StorageException if the log was deleted and created again since
@@ -109,12 +119,14 @@ public final class ReadOnlyLog implements AutoCloseable {
                     "bookmark belongs to another log: directory=" + directory + ", bookmark=" + bookmark + ", logId="
                             + reader.logId() + "; if the log was created again, read it from its start");
         }
-        return new ReadOnlyTail(
-                this, reader, clock, new TailPosition(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2))));
+        final long offset = Long.parseLong(parts.group(1));
+        final long safeBelow = offset == 0 ? TailPosition.NOT_BEGUN : Long.parseLong(Objects.requireNonNullElse(parts.group(4), "0"));
+        return new ReadOnlyTail(this, reader, clock, new TailPosition(offset, Long.parseLong(parts.group(2)), safeBelow));
     }
 
     String bookmarkOf(TailPosition position) {
-        return position.offset() + ":" + position.generation() + ":" + reader.logId();
+        final long offset = position.offset();
+        return offset + ":" + position.generation() + ":" + reader.logId() + (offset > 0 && position.safeBelow() > offset ? ":" + position.safeBelow() : "");
     }
 
     void requireOpen() {

@@ -72,7 +72,7 @@ public final class ReadOnlyTail implements AutoCloseable {
     public void seek(long offset) {
         enter();
         try {
-            position.reset(offset, reader.truncations().generation());
+            position.reset(offset, reader.truncations().generation(), log.safeBelowAt(offset));
             truncatedTo = Long.MAX_VALUE;
             emptyReads = 0;
             discard();
@@ -264,6 +264,7 @@ public final class ReadOnlyTail implements AutoCloseable {
         discard();
         while (true) {
             limit = isFlushedOnly ? reader.flushedOffset() : Long.MAX_VALUE;
+            final long safeBelow = position.safeBelow() == TailPosition.NOT_BEGUN && !skipsLost ? reader.compaction().safeBelow() : 0;
             try {
                 batches = reader.read(position.offset(), emptyReads != 0);
             } catch (final OffsetOutOfRangeException | CorruptLogException e) {
@@ -274,6 +275,9 @@ public final class ReadOnlyTail implements AutoCloseable {
             }
             if (isSameGeneration()) {
                 emptyReads = batches.capacity() > 0 ? 0 : (emptyReads + 1) % READS_PER_LISTING;
+                if (hasBatch() && !skipsLost) {
+                    position.onRead(log, safeBelow, reader.compaction().removedBelow());
+                }
                 return hasBatch();
             }
         }

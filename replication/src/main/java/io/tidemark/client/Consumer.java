@@ -306,6 +306,7 @@ public interface Consumer extends AutoCloseable {
      * @return the records, in offset order per partition; empty after a timeout or an interrupt
      * @throws OffsetOutOfRangeException if a position is outside the log; seek to continue
      * @throws RecordsLostException if consumed records were lost, or a salvage removed the next; seek to continue
+     * @throws MissedTombstonesException if compaction removed tombstones before they were read; seek to continue
      * @throws TidemarkException if a partition has a non-retriable error
      * @throws io.tidemark.log.MissingCodecException if a batch's compression library is missing; the message names it,
      *     and no record is skipped

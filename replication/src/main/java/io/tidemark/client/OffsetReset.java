@@ -3,7 +3,8 @@ package io.tidemark.client;
 /**
  * Where a consumer reads when a partition has no committed offset, or its position is outside the log.
  * {@link #EARLIEST} and {@link #LATEST} also replace {@link RecordsLostException} with a warning, and continue at the
- * first lost offset. Under every policy, a member of a group reads partitions and topics that are created while it is
+ * first lost offset. They replace {@link MissedTombstonesException} likewise, and continue at the position.
+ * Under every policy, a member of a group reads partitions and topics that are created while it is
  * subscribed from their beginning.
  */
 public enum OffsetReset {

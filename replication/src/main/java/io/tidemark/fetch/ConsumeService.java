@@ -391,6 +391,7 @@ public final class ConsumeService {
             Requester requester,
             ServedPartition partition,
             boolean expired) {
+        consume.safeBelow = partition.safeBelow();
         if (consume.fetchOffset < partition.logStartForClients()
                 || consume.fetchOffset > partition.log.logEndOffset()) {
             replyOutOfRange(consume, requester, partition);
@@ -611,6 +612,8 @@ public final class ConsumeService {
                 .logStartOffset(partition == null ? -1 : partition.logStartForClients())
                 .lostFrom(common == null ? -1 : common.endOffset())
                 .lostAfterEpoch(common == null ? Log.NO_EPOCH : common.epoch())
+.safeBelow(code == ErrorCode.NONE ? consume.safeBelow : -1)
+.removedBelow(partition == null ? -1 : partition.log.tombstonesRemovedBelow())
                 .message(message);
     }
 }

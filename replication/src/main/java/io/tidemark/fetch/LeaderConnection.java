@@ -430,6 +430,7 @@ final class LeaderConnection implements ConnectionHandler {
         ErrorCode code = ErrorCode.of(p.code());
         ReplicaSink sink = fetcher.sink();
         partition.leaderTombstoneLimit = Math.max(0, p.tombstoneLimit());
+        partition.log.inheritTombstoneRemoval(Math.max(0, p.removedBelow()));
         boolean ok;
         if (code == ErrorCode.NONE && p.payloadLength() == 0) {
             sink.onOffsetUpdate(partition, p.highWatermark(), p.logStartOffset());

@@ -17,6 +17,9 @@ final class ParkedConsume {
     int leaderEpoch;
 
     long fetchOffset;
+    /** The partition's value from before the last read of the log. */
+    long safeBelow;
+
     /** The epoch of the last batch that the consumer read, or -1. */
     int lastFetchedEpoch;
 

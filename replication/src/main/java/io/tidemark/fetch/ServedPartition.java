@@ -138,6 +138,11 @@ public final class ServedPartition {
         return compaction;
     }
 
+    /** Returns an offset below which no tombstone deletes a value that this replica can still serve. */
+    long safeBelow() {
+        return Math.max(Math.max(log.cleanedOffset(), log.tombstonesRemovedBelow()), compaction.tombstoneLimit());
+    }
+
     /** Raises the tombstone limit to the lowest cleaned offset of all replicas, and returns whether it rose. */
     public boolean advanceTombstoneLimit(PartitionState state) {
         if (!log.config().cleanupPolicy().compacts()) {

@@ -28,14 +28,11 @@ final class GroupRecords {
     private GroupRecords() {}
 
     static GroupLog.Entry offset(String group, GroupOffset offset) {
-        return new GroupLog.Entry(
-                offsetKey(group, offset),
-                new Output()
-                        .int64(offset.offset())
-                        .int32(offset.leaderEpoch())
-                        .string(offset.topic())
-                        .string(offset.metadata())
-                        .toArray());
+        Output value = new Output().int64(offset.offset()).int32(offset.leaderEpoch()).string(offset.topic()).string(offset.metadata());
+        if (offset.safeBelow() != GroupOffset.UNCHECKED) {
+            value.int64(offset.safeBelow());
+        }
+        return new GroupLog.Entry(offsetKey(group, offset), value.toArray());
     }
 
     static byte[] offsetKey(String group, GroupOffset offset) {
@@ -99,7 +96,10 @@ final class GroupRecords {
         } else {
             long offset = value.getLong();
             int leaderEpoch = value.getInt();
-            group.offsets.put(new GroupOffset(string(value), topicId, partition, offset, leaderEpoch, string(value)));
+            String topic = string(value);
+            String metadata = string(value);
+            long safeBelow = value.remaining() < Long.BYTES ? GroupOffset.UNCHECKED : value.getLong();
+            group.offsets.put(new GroupOffset(topic, topicId, partition, offset, leaderEpoch, metadata, safeBelow));
             group.idle.restore(0);
         }
         return group;

@@ -11,16 +11,16 @@ import java.util.UUID;
 /**
  * A group's offsets in up to {@link #PARTITIONS} adjacent partitions of one topic, packed into one array.
  *
- * <p>Entries are in partition order. Each has a byte for the partition, then the offset, the leader epoch and the
- * length of the metadata as variable-length numbers, and then the metadata.
+ * <p>Entries are in partition order. Each has a byte for the partition, then the offset, the leader epoch, {@code
+ * safeBelow} and the length of the metadata as variable-length numbers, and then the metadata.
  */
 final class OffsetBlock {
     /** Bounds the cost of finding and resizing an entry. */
     static final int PARTITIONS = 128;
 
-    static final int ENTRY_BYTES_MIN = 4;
+    static final int ENTRY_BYTES_MIN = 5;
 
-    private static final int NUMBERS_BYTES_MAX = 32;
+    private static final int NUMBERS_BYTES_MAX = 42;
     private static final int DIGIT_BITS = 7;
     private static final int DIGIT_MASK = 0x7f;
 
@@ -37,6 +37,7 @@ final class OffsetBlock {
         entry.put(slot(offset.partition()));
         putNumber(entry, offset.offset() - GroupOffset.OFFSET_MIN);
         putNumber(entry, Integer.toUnsignedLong(offset.leaderEpoch() + 1));
+        putNumber(entry, offset.safeBelow() - GroupOffset.UNCHECKED);
         putNumber(entry, metadata.length);
         replace(offset.partition(), entry.put(metadata).flip());
         count++;
@@ -76,10 +77,11 @@ final class OffsetBlock {
             int partition = firstPartition + in.get();
             long offset = number(in) + GroupOffset.OFFSET_MIN;
             int leaderEpoch = (int) number(in) - 1;
+            long safeBelow = number(in) + GroupOffset.UNCHECKED;
             int length = (int) number(in);
             String metadata = length == 0 ? "" : new String(entries, in.position(), length, UTF_8);
             in.position(in.position() + length);
-            offsets.add(new GroupOffset(topic, topicId, partition, offset, leaderEpoch, metadata));
+            offsets.add(new GroupOffset(topic, topicId, partition, offset, leaderEpoch, metadata, safeBelow));
         }
     }
 
@@ -103,7 +105,7 @@ final class OffsetBlock {
     private ByteBuffer seek(int partition) {
         int index = lastFound < entries.length && entries[lastFound] <= slot(partition) ? lastFound : 0;
         while (index < entries.length && entries[index] < slot(partition)) {
-            int lengthIndex = afterNumber(afterNumber(index + 1));
+            int lengthIndex = afterNumber(afterNumber(afterNumber(index + 1)));
             index = entries[lengthIndex] == 0
                     ? lengthIndex + 1
                     : afterNumber(lengthIndex) + (int) number(at(lengthIndex));
@@ -135,6 +137,7 @@ final class OffsetBlock {
     /** Returns the length of the entry's metadata. */
     private static int skipEntry(ByteBuffer in) {
         in.get();
+        number(in);
         number(in);
         number(in);
         int length = (int) number(in);

@@ -72,8 +72,7 @@ public final class GroupCodec {
                     .topicIdLow(offset.topicId().getLeastSignificantBits())
                     .partition(offset.partition())
                     .nextOffset(offset.offset())
-                    .leaderEpoch(offset.leaderEpoch())
-                    .topic(offset.topic())
+                    .leaderEpoch(offset.leaderEpoch()).safeBelow(offset.safeBelow()).topic(offset.topic())
                     .metadata(offset.metadata());
         }
         out.groupId(request.group())
@@ -119,8 +118,7 @@ public final class GroupCodec {
                     .topicIdLow(offset.topicId().getLeastSignificantBits())
                     .partition(offset.partition())
                     .nextOffset(offset.offset())
-                    .leaderEpoch(offset.leaderEpoch())
-                    .topic(offset.topic())
+                    .leaderEpoch(offset.leaderEpoch()).safeBelow(offset.safeBelow()).topic(offset.topic())
                     .metadata(offset.metadata());
         }
         out.host(at.host()).memberId(reply.memberId()).message(reply.message());
@@ -136,7 +134,7 @@ public final class GroupCodec {
         for (GroupRequestDecoder.OffsetsDecoder at : in.offsets()) {
             UUID id = new UUID(at.topicIdHigh(), at.topicIdLow());
             offsets.add(
-                    new GroupOffset(at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata()));
+                    new GroupOffset(at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata(), at.safeBelow()));
         }
         String group = in.groupId();
         Membership member = new Membership(in.memberId(), in.instanceId(), in.generation());
@@ -184,7 +182,7 @@ public final class GroupCodec {
         for (GroupReplyDecoder.OffsetsDecoder at : in.offsets()) {
             UUID id = new UUID(at.topicIdHigh(), at.topicIdLow());
             offsets.add(
-                    new GroupOffset(at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata()));
+                    new GroupOffset(at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata(), at.safeBelow()));
         }
         GroupReply.Location coordinator = new GroupReply.Location(in.brokerId(), in.host(), in.port(), in.lane());
         String memberId = in.memberId();

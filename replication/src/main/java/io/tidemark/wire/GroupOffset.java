@@ -8,12 +8,25 @@ import java.util.UUID;
  *
  * @param offset the next offset to read
  * @param leaderEpoch the epoch of the last batch read, or -1
+ * @param safeBelow the reader needs no tombstone below this offset; {@link #UNCHECKED} if it begins anew at the offset
  */
-public record GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {
+public record GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata, long safeBelow) {
+    /** The {@code safeBelow} of a reset, and of a commit by a client that does not check for missed tombstones. */
+    public static final long UNCHECKED = -1;
+
     public static final int METADATA_LENGTH_MAX = 4096;
 
     /** KafkaJS resets a group by committing -1 or -2. Other readers treat a negative offset as no offset. */
     public static final long OFFSET_MIN = -2;
+
+    /** Maps every negative {@code safeBelow}, such as the null value of an earlier schema, to {@link #UNCHECKED}. */
+    public GroupOffset {
+        safeBelow = Math.max(UNCHECKED, safeBelow);
+    }
+
+    public GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {
+        this(topic, topicId, partition, offset, leaderEpoch, metadata, UNCHECKED);
+    }
 
     /** Replaces the offsets of a topic that the caller may not see, so that a consumer does not reset its position. */
     public static GroupOffset hidden(UUID topicId) {

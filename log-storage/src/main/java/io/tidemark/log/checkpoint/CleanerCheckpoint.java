@@ -1,7 +1,9 @@
 package io.tidemark.log.checkpoint;
 
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -16,15 +18,17 @@ import java.util.stream.Collectors;
  * @param firstTombstone no tombstone lies below this offset; at most {@code cleanedOffset}
  * @param tombstoneLimit replicas may have removed the tombstones below this offset; at most {@code cleanedOffset}
  * @param passes when the offsets from {@code firstTombstone} on were first compacted, oldest first
+ * @param removedBelow the offset after the last tombstone that was removed, or 0; stored before the removal
  */
-public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long tombstoneLimit, List<Pass> passes) {
+public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long tombstoneLimit, List<Pass> passes, long removedBelow) {
     public static final String FILE_NAME = "tidemark.cleaner";
-    public static final CleanerCheckpoint EMPTY = new CleanerCheckpoint(0, 0, 0, List.of());
+    public static final CleanerCheckpoint EMPTY = new CleanerCheckpoint(0, 0, 0, List.of(), 0);
 
     private static final int PASSES_MAX = 32;
     private static final Pattern HEAD =
             Pattern.compile("version=1\ncleanedOffset=(\\d+)\nfirstTombstone=(\\d+)\ntombstoneLimit=(\\d+)\n");
     private static final Pattern PASS = Pattern.compile("(\\d+):(-?\\d{1,18})");
+    private static final Pattern REMOVED = Pattern.compile("\nremovedBelow=(\\d{1,18})\n");
 
     /** All offsets below {@code endOffset} had been compacted at this store time. */
     public record Pass(long endOffset, long timeMs) {}
@@ -56,11 +60,20 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long to
             next.remove(densest);
         }
         return new CleanerCheckpoint(
-                endOffset, Math.min(firstKeptTombstone, endOffset), tombstoneLimit, List.copyOf(next));
+                endOffset, Math.min(firstKeptTombstone, endOffset), tombstoneLimit, List.copyOf(next), removedBelow);
     }
 
     public CleanerCheckpoint withTombstoneLimit(long limit) {
-        return new CleanerCheckpoint(cleanedOffset, firstTombstone, limit, passes);
+        return new CleanerCheckpoint(cleanedOffset, firstTombstone, limit, passes, removedBelow);
+    }
+
+    public CleanerCheckpoint withRemovedBelow(long offset) {
+        return new CleanerCheckpoint(cleanedOffset, firstTombstone, tombstoneLimit, passes, offset);
+    }
+
+    /** Returns an offset below which no tombstone deletes a value that the log still has. */
+    public long safeBelow() {
+        return Math.max(cleanedOffset, removedBelow);
     }
 
     private static long spanAround(List<Pass> passes, int i) {
@@ -75,7 +88,8 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long to
                 logDir.fileSystem(),
                 logDir.directory().resolve(FILE_NAME),
                 "version=1\ncleanedOffset=" + cleanedOffset + "\nfirstTombstone=" + firstTombstone + "\ntombstoneLimit="
-                        + tombstoneLimit + "\npasses=" + times + "\n");
+                        + tombstoneLimit + "\npasses=" + times + "\n"
+ + (removedBelow > 0 ? "removedBelow=" + removedBelow + "\n" : ""));
     }
 
     /**
@@ -83,8 +97,11 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long to
      * back.
      */
     public static CleanerCheckpoint read(SegmentDirectory logDir, long nowMs) throws IOException {
-        final String text = Objects.requireNonNullElse(
-                SmallFile.readSealed(logDir.fileSystem(), logDir.directory().resolve(FILE_NAME)), "");
+        return read(logDir.fileSystem(), logDir.directory(), nowMs);
+    }
+
+    public static CleanerCheckpoint read(FileSystem fileSystem, Path logDirectory, long nowMs) throws IOException {
+        final String text = Objects.requireNonNullElse(SmallFile.readSealed(fileSystem, logDirectory.resolve(FILE_NAME)), "");
         final Matcher head = HEAD.matcher(text);
         if (!head.lookingAt()) {
             return EMPTY;
@@ -93,10 +110,11 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long to
                 .results()
                 .map(pass -> new Pass(SmallNumber.parse(pass.group(1)), Math.min(nowMs, Long.parseLong(pass.group(2)))))
                 .toList();
+        final Matcher removed = REMOVED.matcher(text);
         return new CleanerCheckpoint(
                 SmallNumber.parse(head.group(1)),
                 SmallNumber.parse(head.group(2)),
                 SmallNumber.parse(head.group(3)),
-                passes);
+                passes, removed.find() ? Long.parseLong(removed.group(1)) : 0);
     }
 }

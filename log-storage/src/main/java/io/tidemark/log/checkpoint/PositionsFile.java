@@ -22,8 +22,13 @@ public final class PositionsFile {
     private final Path path;
 
     public PositionsFile(FileSystem fileSystem, Path dataDirectory) {
+        this(fileSystem, dataDirectory, "tidemark.positions");
+    }
+
+    /** Another file of offsets by reader name. */
+    public PositionsFile(FileSystem fileSystem, Path directory, String name) {
         this.fileSystem = fileSystem;
-        path = dataDirectory.resolve("tidemark.positions");
+        path = directory.resolve(name);
     }
 
     /** Returns a new sorted map. A corrupt file throws, because readers would otherwise silently start over. */

@@ -43,6 +43,7 @@ public final class RecordFilter {
     private long endOffset;
     private long openTransaction = Long.MAX_VALUE;
     private long firstTombstone = Long.MAX_VALUE;
+    private long removedBelow;
 
     public RecordFilter(
             CompactionPolicy.Plan plan, long startOffset, KeyMap keys, Function<RecordBatch, Outcome> outcomes) {
@@ -176,6 +177,7 @@ public final class RecordFilter {
                 : offset >= startOffset && !keys.contains(records.keyBuffer(), records.keyIndex(), records.keyLength());
         if (isLatest && record.valueLength() < 0) {
             if (offset < tombstonesBelow) {
+                removedBelow = Math.max(removedBelow, offset + 1);
                 return false;
             }
             firstTombstone = Math.min(firstTombstone, offset);
@@ -204,6 +206,11 @@ public final class RecordFilter {
     /** The offset from which all records are kept. */
     public long endOffset() {
         return endOffset;
+    }
+
+    /** The offset after the last expired tombstone that was filtered out so far, or 0. */
+    public long removedBelow() {
+        return removedBelow;
     }
 
     /** The first tombstone kept below {@link #endOffset}, or {@code Long.MAX_VALUE}. */

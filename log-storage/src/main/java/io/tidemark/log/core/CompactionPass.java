@@ -276,6 +276,8 @@ public final class CompactionPass {
         try {
             synchronized (state.flushLock()) {
                 if (isGroupValid()) {
+                    // First, so that a reader that finds a tombstone gone also finds this.
+                    state.storeRemovedBelow(filter.removedBelow());
                     try {
                         new SegmentSwap(state).run(group, groupEnd, copy.path(), cleaned);
                     } finally {

@@ -141,6 +141,7 @@ public final class LogCleaner {
                 return null;
             }
             createCheckpoint();
+            state.storeRemovedBelow(state.removedBelow());
             skipped.refresh();
             final long tombstoneLimit = state.tombstoneLimit();
             storeTombstoneLimit(tombstoneLimit);
@@ -203,7 +204,7 @@ public final class LogCleaner {
         if (!hasCheckpoint && state.config().cleanupPolicy().compacts()) {
             try {
                 if (state.cleanerCheckpoint().cleanedOffset() == 0) {
-                    state.storeCleanerCheckpoint(CleanerCheckpoint.EMPTY);
+                    state.storeCleanerCheckpoint(state.cleanerCheckpoint());
                 }
                 hasCheckpoint = true;
             } catch (final NoSpaceException | NoDescriptorException e) {

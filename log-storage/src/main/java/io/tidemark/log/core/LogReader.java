@@ -332,7 +332,7 @@ public final class LogReader {
      */
     public void forEachBatch(long fromOffset, long toOffset, BatchHandler handler) {
         final RecordBatch batch = new RecordBatch();
-        final TailPosition next = new TailPosition(fromOffset, state.view().generation());
+        final TailPosition next = new TailPosition(fromOffset, state.view().generation(), TailPosition.NOT_BEGUN);
         try (LogSlice slice = new LogSlice()) {
             while (next.offset() < toOffset && readAt(next, false, slice)) {
                 int at = slice.index();

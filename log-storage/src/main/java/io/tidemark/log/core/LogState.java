@@ -100,6 +100,9 @@ public final class LogState {
     /** The highest cleaned offset that a failed write may have stored. Guarded by {@code flushLock}. */
     private long uncertainCleanedOffset;
 
+    /** Like the checkpoint's {@code removedBelow}, for the log that this one is copied from. Written by the owner. */
+    private volatile long copiedRemovedBelow;
+
     private volatile long tombstoneLimit = Log.NO_OFFSET;
     private volatile RetentionRules retentionRules;
 
@@ -599,6 +602,33 @@ public final class LogState {
         return cleanerCheckpoint;
     }
 
+    /** See {@link Log#tombstonesRemovedBelow()}. */
+    public long removedBelow() {
+        return Math.max(cleanerCheckpoint.removedBelow(), copiedRemovedBelow);
+    }
+
+    public void raiseRemovedBelow(long offset) {
+        if (offset > copiedRemovedBelow) {
+            copiedRemovedBelow = offset;
+        }
+    }
+
+    /** Returns an offset below which no tombstone deletes a value that the log still has. */
+    public long safeBelow() {
+        return Math.max(cleanerCheckpoint.safeBelow(), copiedRemovedBelow);
+    }
+
+    /** Returns the {@link TailPosition#safeBelow()} of a reader that is placed at an offset now. */
+    public long safeBelowAt(long offset) {
+        return offset <= view.startOffset() ? TailPosition.NOT_BEGUN : safeBelow();
+    }
+
+    void storeRemovedBelow(long offset) throws IOException {
+        if (offset > cleanerCheckpoint.removedBelow()) {
+            storeCleanerCheckpoint(cleanerCheckpoint.withRemovedBelow(offset));
+        }
+    }
+
     public void loadCleanerCheckpoint() throws IOException {
         cleanerCheckpoint = CleanerCheckpoint.read(logDir, storeClock().nowMs());
         resetCleanerCheckpointAbove(view.endOffset());
@@ -619,7 +649,10 @@ public final class LogState {
     /** Call before the offsets from {@code endOffset} on can be reused, because their new records are not compacted. */
     void resetCleanerCheckpointAbove(long endOffset) throws IOException {
         if (Math.max(cleanerCheckpoint.cleanedOffset(), uncertainCleanedOffset) > endOffset) {
-            storeCleanerCheckpoint(CleanerCheckpoint.EMPTY);
+            storeCleanerCheckpoint(CleanerCheckpoint.EMPTY.withRemovedBelow(Math.min(removedBelow(), endOffset)));
+            copiedRemovedBelow = 0;
+        } else if (isStandalone() && cleanerCheckpoint.removedBelow() > endOffset) {
+            storeCleanerCheckpoint(cleanerCheckpoint.withRemovedBelow(endOffset));
         }
     }
 }

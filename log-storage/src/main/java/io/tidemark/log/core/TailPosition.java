@@ -1,6 +1,7 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.LostRecordsException;
+import io.tidemark.log.MissedTombstonesException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.checkpoint.TruncationHistory;
 
@@ -9,13 +10,18 @@ import io.tidemark.log.checkpoint.TruncationHistory;
  * writes it. A thread that commits the position may read it.
  */
 public final class TailPosition {
+    /** The {@link #safeBelow()} of a reader that starts at the beginning and has read nothing yet. */
+    public static final long NOT_BEGUN = Long.MAX_VALUE;
+
     private long offset;
     private long generation;
+    private volatile long safeBelow;
     private volatile boolean isReported;
     private volatile boolean isClosed;
 
-    public TailPosition(long offset, long generation) {
+    public TailPosition(long offset, long generation, long safeBelow) {
         this.offset = offset;
+        this.safeBelow = safeBelow;
         this.generation = generation;
     }
 
@@ -44,8 +50,37 @@ public final class TailPosition {
         }
     }
 
+    /**
+     * Returns how far the log was compacted when the reader began. The values that tombstones below that offset delete
+     * were gone by then, so the reader does not need those tombstones.
+     */
+    public long safeBelow() {
+        return safeBelow;
+    }
+
+    /** Returns whether a reader lacks a tombstone, given the offset after the last one that was removed. */
+    public static boolean hasMissed(long offset, long safeBelow, long removedBelow) {
+        return removedBelow > Math.max(offset, safeBelow);
+    }
+
+    /**
+     * Accepts a read that found batches.
+     *
+     * @param safeBelowNow the log's value from before the read; needed only if the reader has not begun
+     * @param removedBelow the log's value from after the read
+     * @throws MissedTombstonesException if the batches may lack a tombstone that the reader needs
+     */
+    public void onRead(Object log, long safeBelowNow, long removedBelow) {
+        if (safeBelow == NOT_BEGUN) {
+            safeBelow = safeBelowNow;
+        } else if (hasMissed(offset, safeBelow, removedBelow)) {
+            throw new MissedTombstonesException(log.toString(), offset, removedBelow);
+        }
+    }
+
     /** Starts again at an offset, like a new tail. */
-    public synchronized void reset(long offset, long generation) {
+    public synchronized void reset(long offset, long generation, long safeBelow) {
+        this.safeBelow = safeBelow;
         this.offset = offset;
         this.generation = generation;
         isReported = false;
@@ -67,6 +102,9 @@ public final class TailPosition {
         if (truncatedTo(history) != Long.MAX_VALUE) {
             isReported = true;
             return false;
+        }
+        if (safeBelow != NOT_BEGUN) {
+            safeBelow = Math.min(safeBelow, history.lowestEndSince(generation));
         }
         generation = next;
         return true;

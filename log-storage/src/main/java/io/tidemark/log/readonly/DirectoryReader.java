@@ -4,6 +4,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.format.BatchDescriptor;
@@ -87,6 +88,15 @@ public final class DirectoryReader {
             return files.truncations();
         } catch (final IOException e) {
             return confirmed(listing -> Outcome.of(files.truncations()));
+        }
+    }
+
+    /** Returns the progress of compaction, without its times. */
+    public CleanerCheckpoint compaction() {
+        try {
+            return files.compaction();
+        } catch (final IOException e) {
+            return confirmed(listing -> Outcome.of(files.compaction()));
         }
     }
 

@@ -5,6 +5,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.PartitionMetadata;
@@ -128,6 +129,10 @@ final class LogFiles {
         final TruncationHistory history = TruncationHistory.read(fileSystem, directory);
         requireSameLog();
         return history;
+    }
+
+    CleanerCheckpoint compaction() throws IOException {
+        return CleanerCheckpoint.read(fileSystem, directory, 0);
     }
 
     synchronized Optional<UUID> topicId() {

@@ -81,6 +81,7 @@ final class AssignedPartition {
     private long fetchAtNs;
     private @Nullable UUID fetchTopicId;
     private final FetchedEpochs fetchedEpochs = new FetchedEpochs();
+    private final TombstoneCheck fetchTombstones = new TombstoneCheck();
     private final ReceivedBatches fetchedBatches = new ReceivedBatches(false);
 
     AssignedPartition(String topic, int partition) {
@@ -393,6 +394,10 @@ final class AssignedPartition {
     /** Returns the leader epochs fetched since the last seek. */
     FetchedEpochs fetchedEpochs() {
         return fetchedEpochs;
+    }
+
+    TombstoneCheck fetchTombstones() {
+        return fetchTombstones;
     }
 
     ReceivedBatches fetchedBatches() {

@@ -7,6 +7,7 @@ import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.GroupOffset;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -169,19 +170,28 @@ final class Assignment {
      * placeholders are valid in any log. {@code epoch} is the leader epoch of the record before the offset, or -1.
      */
     void seek(AssignedPartition partition, long offset, int epoch) {
+        seek(partition, offset, epoch, true);
+    }
+
+    /** Discards what was fetched after the position, and fetches it again. */
+    void retry(AssignedPartition partition) {
+        seek(partition, partition.position(), partition.epoch(), false);
+    }
+
+    private void seek(AssignedPartition partition, long offset, int epoch, boolean beginsAnew) {
         partition.position();
         final boolean recreated = forgetReportedChange(partition);
         final SeenEpochs known = partition.seen();
         known.add(epoch, offset - 1, offset);
         final UUID topicId = offset <= 0 ? null : known.topicId();
-        move(partition, offset, topicId, topicId != null || offset <= 0 || recreated);
+        move(partition, offset, topicId, topicId != null || offset <= 0 || recreated, beginsAnew);
     }
 
     /** Seeks to an offset that was just looked up in this topic. */
     void seek(AssignedPartition partition, long offset, UUID topicId) {
         partition.seen().useTopic(topicId);
         partition.seen().truncate(0);
-        move(partition, offset, topicId, true);
+        move(partition, offset, topicId, true, true);
     }
 
     /** Discards what was fetched from this topic, and fetches it again. */
@@ -189,7 +199,7 @@ final class Assignment {
         final long offset = partition.position();
         partition.seen().useTopic(topicId);
         partition.seen().add(partition.epoch(), offset - 1, offset);
-        move(partition, offset, topicId, true);
+        move(partition, offset, topicId, true, false);
     }
 
     /** Returns whether the change is a recreation of the topic. */
@@ -208,7 +218,7 @@ final class Assignment {
         return recreated;
     }
 
-    private void move(AssignedPartition partition, long offset, @Nullable UUID topicId, boolean setsTopic) {
+    private void move(AssignedPartition partition, long offset, @Nullable UUID topicId, boolean setsTopic, boolean beginsAnew) {
         final List<SeenEpochs.Range> before = partition.seen().before(offset);
         final int epoch = partition.seen().epochBefore(offset);
         final int generation = partition.newGeneration();
@@ -216,6 +226,9 @@ final class Assignment {
         agent.execute(() -> {
             partition.fetchFrom(generation, offset);
             partition.fetchAfter(before);
+            if (beginsAnew) {
+ partition.fetchTombstones().reset(GroupOffset.UNCHECKED);
+ }
             if (setsTopic) {
                 partition.fetchTopicId(topicId);
             }

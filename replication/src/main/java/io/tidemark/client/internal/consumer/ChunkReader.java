@@ -3,6 +3,7 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.MissedTombstonesException;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.RecordHandler;
@@ -114,6 +115,8 @@ final class ChunkReader {
         } else if (resets && failure instanceof RecordsLostException lost) {
             partition.failure(failure);
             assignment.seek(partition, lost.fromOffset());
+        } else if (resets && failure instanceof MissedTombstonesException missed) {
+            assignment.seek(partition, missed.position());
         } else if (failure instanceof AuthenticationException || failure instanceof AuthorizationException) {
             // The fetcher reports it again for as long as it lasts.
             return false;
@@ -204,7 +207,7 @@ final class ChunkReader {
             }
             agent.metrics().onConsumeFailed();
             // Discard and refetch: a retry or another replica may return intact data.
-            assignment.seek(source, source.position(), source.epoch());
+            assignment.retry(source);
             if (e instanceof MissingCodecException missing) {
                 throw missing;
             }

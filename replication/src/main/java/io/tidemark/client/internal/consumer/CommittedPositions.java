@@ -12,12 +12,17 @@ import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Starts newly assigned partitions at the group's committed offsets. Client thread only. */
 final class CommittedPositions {
     private static final long RETRY_NS = 200_000_000L;
+
+    private record Key(@Nullable UUID topicId, int partition) {}
 
     private final GroupRequests requests;
     private final GroupStarts starts;
@@ -68,6 +73,8 @@ final class CommittedPositions {
 
     private void apply(GroupReply reply) {
         final Map<TopicPartition, OffsetAndMetadata> offsets = GroupRequests.currentOffsets(reply, metadata.view());
+        final Map<Key, Long> safeBelow = new HashMap<>();
+        reply.offsets().forEach(at -> safeBelow.put(new Key(at.topicId(), at.partition()), at.safeBelow()));
         final List<AssignedPartition> unstarted = new ArrayList<>();
         for (AssignedPartition partition : asked) {
             if (!partition.wantsCommittedOffset()) {
@@ -83,6 +90,7 @@ final class CommittedPositions {
             } else if (committed == null) {
                 partition.fetchedTo(wasRecreated(partition, reply) ? AssignedPartition.BEGINNING : partition.start());
             } else {
+                partition.fetchTombstones().reset(safeBelow.getOrDefault(new Key(partition.fetchTopicId(), partition.partition()), GroupOffset.UNCHECKED));
                 fetcher.startAt(partition, committed.offset(), committed.leaderEpoch());
             }
         }

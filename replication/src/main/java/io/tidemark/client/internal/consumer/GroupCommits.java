@@ -63,7 +63,7 @@ final class GroupCommits {
         final Map<TopicPartition, OffsetAndMetadata> offsets = assignment.positions();
         rewound.removeIf(offsets::containsKey);
         GroupRequests.checkSizes(offsets);
-        return send(new Commit(sender, offsets, Map.of(), rewound), offsets);
+        return send(new Commit(sender, offsets, Map.of(), rewound, false), offsets);
     }
 
     /** Adds the topic ids and missing leader epochs that the consumer has seen. Takes ownership of the map. */
@@ -81,14 +81,14 @@ final class GroupCommits {
                 }
             }
         });
-        return send(new Commit(sender, completed, ids, List.of()), offsets);
+        return send(new Commit(sender, completed, ids, List.of(), true), offsets);
     }
 
     private record Commit(
             Membership sender,
             Map<TopicPartition, OffsetAndMetadata> offsets,
             Map<TopicPartition, UUID> topicIds,
-            List<TopicPartition> rewound) {}
+            List<TopicPartition> rewound, boolean isExplicit) {}
 
     private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> send(
             Commit commit, Map<TopicPartition, OffsetAndMetadata> reported) {
@@ -185,7 +185,9 @@ final class GroupCommits {
     /** Prefers the id of the topic that was read, so that a recreated one inherits no position. Client thread only. */
     private List<GroupOffset> withTopicIds(Commit commit) {
         final Map<TopicPartition, UUID> read = new HashMap<>(commit.topicIds);
+        final Map<TopicPartition, TombstoneCheck> checks = new HashMap<>();
         for (AssignedPartition partition : fetcher.partitions()) {
+            checks.put(partition.name(), partition.fetchTombstones());
             if (partition.fetchTopicId() != null) {
                 read.putIfAbsent(partition.name(), partition.fetchTopicId());
             }
@@ -197,8 +199,10 @@ final class GroupCommits {
                 throw new UnknownTopicException("cannot commit for an unknown topic: topic=" + name.topic());
             }
             final UUID id = read.getOrDefault(name, topic.topicId());
+            final TombstoneCheck check = checks.get(name);
+            final long safeBelow = check == null ? GroupOffset.UNCHECKED : check.toCommit(at.offset(), commit.isExplicit);
             result.add(
-                    new GroupOffset(name.topic(), id, name.partition(), at.offset(), at.leaderEpoch(), at.metadata()));
+                    new GroupOffset(name.topic(), id, name.partition(), at.offset(), at.leaderEpoch(), at.metadata(), safeBelow));
         });
         return result;
     }
