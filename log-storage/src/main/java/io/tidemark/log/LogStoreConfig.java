@@ -37,9 +37,9 @@ import java.util.OptionalInt;
  * @param scrubInterval period in which all closed segments are checked for corruption, 0 (never) to 365 days; default 7
  *     days, or 1.7 MB/s per TB. A corrupt log fails with a {@link CorruptLogException} as the cause, so that it can be
  *     restored from another replica.
- * @param cleanerMemoryBytes maximum heap for the key map, which exists only while a log is compacted, 1 KiB to 1 GiB;
- *     default a sixteenth of the maximum heap, at most 128 MiB. A key needs its length plus about 30 bytes. More keys
- *     than fit take several passes.
+ * @param cleanerMemoryBytes maximum heap for the key map and the buffers of compaction, which exist only during a pass,
+ *     1 KiB to 1 GiB; default a sixteenth of the maximum heap, at most 128 MiB. A key needs its length plus about 30
+ *     bytes. More keys than fit take several passes. The map gets at least half, whatever the batches need.
  * @param activeWritersMax maximum logs that keep their active segment open if they were written in the last 5 minutes,
  *     {@code writersMax} to {@value #MAPPINGS_MAX}; default 16,384, or {@code writersMax} if that was set. The part
  *     above {@code writersMax} is used only on Linux, while the process has descriptors and mappings to spare.

@@ -388,7 +388,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.RESERVE_BYTES.get(values.byName);
     }
 
-    /** Returns the maximum heap for the key map of compaction. */
+    /** Returns the maximum heap for the key map and the buffers of compaction. */
     public int cleanerMemoryBytes() {
         return BrokerSetting.CLEANER_MEMORY_BYTES.get(values.byName);
     }
@@ -858,7 +858,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the maximum heap for the key map of compaction. 1 KiB to 1 GiB; by default a share of
+         * Sets the maximum heap for the key map and the buffers of compaction. 1 KiB to 1 GiB; by default a share of
          * {@link #memoryBytes}, at most 128 MiB. Key: {@code cleaner.memory.bytes}.
          */
         public Builder cleanerMemoryBytes(int value) {

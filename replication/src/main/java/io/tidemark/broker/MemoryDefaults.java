@@ -18,6 +18,12 @@ final class MemoryDefaults {
     private static final long REQUEST_BYTES_MAX = 512L << 20;
     private static final long CLEANER_BYTES_MAX = 128L << 20;
 
+    /** A compressed batch of the default maximum size, and the window over its records. */
+    private static final long CODEC_BYTES_PER_LANE = 2L << 20;
+
+    /** The buffers of compaction for such batches. */
+    private static final long COMPACTION_BUFFER_BYTES = 9L << 20;
+
     private MemoryDefaults() {}
 
     static long memoryBytes() {
@@ -67,6 +73,21 @@ final class MemoryDefaults {
     static long requestBytes(long memoryBytes) {
         long byDirectMemory = Math.max(1 << 20, NettyTransport.directMemoryMax() / 4);
         return Math.min(Math.min(REQUEST_BYTES_MAX, byDirectMemory), MemoryShare.REQUESTS.of(memoryBytes));
+    }
+
+    /** Most of it can be direct memory, which requests, logs and the host need too. */
+    static long replyBytes(BrokerConfig config) {
+        long share = MemoryShare.REPLIES.of(config.memoryBytes());
+        return Math.min(share - workingBytes(config), NettyTransport.directMemoryMax() / 4);
+    }
+
+    /**
+     * Returns what is set aside for the lanes' codecs and for compaction's buffers. Those cannot wait for memory, so it
+     * is taken from the replies, which can.
+     */
+    static long workingBytes(BrokerConfig config) {
+        long needed = config.lanes() * CODEC_BYTES_PER_LANE + COMPACTION_BUFFER_BYTES;
+        return Math.min(needed, MemoryShare.REPLIES.of(config.memoryBytes()) / 10 * 3);
     }
 
     static long groupBytes(long memoryBytes) {

@@ -81,9 +81,7 @@ final class SystemDependencies {
                 new ConnectionQuota(config.connectionsMax(), config.connectionsPerIpMax()),
                 new RequestMemory(config.requestMemoryBytes()),
                 new RequestMemory(MemoryShare.BROKER_REQUESTS.of(config.memoryBytes())),
-                // Most of it can be direct memory, which requests, logs and the host need too.
-                new ReplyMemory(
-                        Math.min(MemoryShare.REPLIES.of(config.memoryBytes()), NettyTransport.directMemoryMax() / 4)),
+                new ReplyMemory(MemoryDefaults.replyBytes(config)),
                 new InboundLimits.Timeouts(
                         config.handshakeTimeout().toNanos(),
                         config.transferTimeout().toNanos(),

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.security.SecurityConfig;
+import io.tidemark.transport.NettyTransport;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Properties;
@@ -27,6 +28,14 @@ class MemoryDefaultsTest {
                 Stream.of(MemoryShare.values())
                         .mapToLong(share -> share.of(64 * MIB))
                         .sum());
+    }
+
+    @Test
+    void shouldSetAsideWorkingMemoryFromTheReplies() {
+        BrokerConfig large = config(256 * MIB).lanes(1).build();
+        assertEquals(11 * MIB, MemoryDefaults.workingBytes(large));
+        assertEquals(Math.min(29 * MIB, NettyTransport.directMemoryMax() / 4), MemoryDefaults.replyBytes(large));
+        assertEquals(7 * MIB, MemoryDefaults.replyBytes(config(64 * MIB).lanes(16).build()));
     }
 
     @Test

@@ -23,6 +23,7 @@ public final class KeyMap {
     private static final int KEY = 8;
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
+    private final long bytesMax;
     private final long seed;
     private final int pageBytes;
     private final long offsetsMax;
@@ -32,17 +33,32 @@ public final class KeyMap {
     private long[] slots = new long[16];
     private long[] latest = new long[1];
     private long freeBytes;
+    private long bufferBytes;
     private int pageFree;
     private int size;
     private long firstOffset = -1;
 
     /** The seed makes colliding keys hard to choose. Results do not depend on it. */
     public KeyMap(long bytesMax, long seed) {
+        this.bytesMax = bytesMax;
         this.seed = seed;
         pageBytes = (int) Math.min(PAGE_BYTES, bytesMax / 8);
         // An eighth of the memory covers the bits, and their copy while they grow.
         offsetsMax = Long.highestOneBit(bytesMax / 2);
         freeBytes = bytesMax - bytesMax / 8 - (long) slots.length * Long.BYTES;
+    }
+
+    /** Leaves room for buffers of this total size within the map's limit, but keeps half of the limit for itself. */
+    void leaveRoomFor(long bytes) {
+        if (bytes > bufferBytes) {
+            freeBytes -= Math.min(bytes, bytesMax / 2) - Math.min(bufferBytes, bytesMax / 2);
+            bufferBytes = bytes;
+        }
+    }
+
+    /** Returns the most that the map and the buffers may take. It exceeds the limit only if the buffers force that. */
+    long reservedBytes() {
+        return bytesMax + Math.max(0, bufferBytes - bytesMax / 2) - Math.min(0, freeBytes);
     }
 
     /**

@@ -23,6 +23,10 @@ final class RecentBatches {
         }
     }
 
+    int producerCount() {
+        return producers.size();
+    }
+
     boolean contains(long producerId, long baseOffset) {
         final long[] offsets = producers.get(producerId);
         return offsets != null && baseOffset >= offsets[0];

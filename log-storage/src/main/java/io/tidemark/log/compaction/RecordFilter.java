@@ -29,6 +29,7 @@ public final class RecordFilter {
 
     private final KeyMap keys;
     private final RecentBatches recent = new RecentBatches();
+    private final BufferSizes buffers = new BufferSizes();
     private final Function<RecordBatch, Outcome> outcomes;
     private final long startOffset;
     private final long dirtyFrom;
@@ -75,6 +76,8 @@ public final class RecordFilter {
         if (batch.producerId() >= 0 && batch.baseSequence() >= 0) {
             recent.add(batch.producerId(), batch.baseOffset());
         }
+        buffers.add(batch);
+        keys.leaveRoomFor(buffers.bytes(recent.producerCount()));
         if (dirtyFrom < endOffset && batch.lastOffset() >= dirtyFrom && !batch.isControl() && hasRecords(batch)) {
             mapKeys(reader, batch.baseOffset());
         }
@@ -201,6 +204,11 @@ public final class RecordFilter {
     /** The offset of the open transaction that ended the scan, or {@code Long.MAX_VALUE}. */
     public long openTransaction() {
         return openTransaction;
+    }
+
+    /** The heap that the key map and the buffers may take for the batches scanned so far. */
+    public long reservedBytes() {
+        return keys.reservedBytes();
     }
 
     /** The offset from which all records are kept. */

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class RewrittenBatch implements ByteSink {
     private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
 
-    private final @Nullable Compressor[] compressors = new Compressor[BatchDescriptor.COMPRESSION_MAX + 1];
     private final ExpandableArrayBuffer plain = new ExpandableArrayBuffer();
     private final Packed packed = new Packed();
     private int plainSize;
@@ -32,6 +31,8 @@ final class RewrittenBatch implements ByteSink {
     private boolean isWide;
     private boolean isStreamed;
     private @Nullable OutputStream stream;
+    /** Only the last codec's, because each keeps buffers. */
+    private @Nullable Compressor compressor;
 
     /** The stream's output, which is only counted beyond the maximum size. */
     private final class Packed extends OutputStream {
@@ -123,10 +124,8 @@ final class RewrittenBatch implements ByteSink {
     }
 
     private Compressor compressor() {
-        Compressor compressor = compressors[codec];
-        if (compressor == null) {
+        if (compressor == null || compressor.compression().id() != codec) {
             compressor = new Compressor(Compression.ofId(codec));
-            compressors[codec] = compressor;
         }
         return compressor;
     }

@@ -102,6 +102,11 @@ public final class CompactionPass {
         return true;
     }
 
+    /** Returns the heap that the pass may take, as far as it has scanned. */
+    public long reservedBytes() {
+        return filter.reservedBytes();
+    }
+
     private @Nullable CorruptLogException corruptionOf(Segment segment, Exception cause) {
         if (cause instanceof InvalidBatchException invalid && !(cause instanceof MissingCodecException)) {
             final StorageException unsupported = segment.unsupportedAt(reader.position());

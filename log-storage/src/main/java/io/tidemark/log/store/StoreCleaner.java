@@ -24,6 +24,7 @@ public final class StoreCleaner {
     private long checkAtMs = Long.MIN_VALUE;
     private int turn;
     private volatile @Nullable Running running;
+    private volatile long passBytes;
 
     private record Running(LogCleaner cleaner, CompactionPass pass) {}
 
@@ -42,6 +43,7 @@ public final class StoreCleaner {
             if (!current.pass.step()) {
                 stop(true);
             }
+            passBytes = current.pass.reservedBytes();
         } catch (final IOException | RuntimeException | InternalError | OutOfMemoryError e) {
             running = null;
             try {
@@ -65,6 +67,7 @@ public final class StoreCleaner {
                 work += log.rollIfDue(false, nowMs);
                 final CompactionPass pass = log.cleaner().begin(memoryBytes, 0);
                 if (pass != null) {
+                    passBytes = memoryBytes;
                     running = new Running(log.cleaner(), pass);
                     return work + 1;
                 }
@@ -78,7 +81,7 @@ public final class StoreCleaner {
 
     /** Returns the memory that the current pass may use. Does not wait for the pass. */
     public long reservedBytes() {
-        return running == null ? 0 : memoryBytes;
+        return running == null ? 0 : passBytes;
     }
 
     /** Compacts a log on the calling thread, in place of the current pass. */

@@ -6,7 +6,7 @@ public enum MemoryShare {
     REQUESTS(10),
     /** The same for other brokers, which therefore never wait for clients. */
     BROKER_REQUESTS(2),
-    /** Requests that wait for a reply, and replies that wait for the socket. */
+    /** Requests that wait for a reply, and replies that wait for the socket. Part is set aside for codecs. */
     REPLIES(10),
     CONNECTIONS(5),
     /** The metadata of the cluster, and the replicas on this broker. */
@@ -14,7 +14,7 @@ public enum MemoryShare {
     /** The last batches of each idempotent producer in each partition. */
     PRODUCERS(3),
     GROUPS(8),
-    /** The key map of compaction. */
+    /** The key map and the buffers of compaction. */
     CLEANER(3),
     INDEXES(3),
     /** Closed segments, without their indexes. */
