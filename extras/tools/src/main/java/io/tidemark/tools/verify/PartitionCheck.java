@@ -18,6 +18,7 @@ final class PartitionCheck {
     private static final String RECOVERED = "tidemark.recovered";
     private static final String REPLICA = "tidemark.replica";
     private static final String CLEANER = "tidemark.cleaner";
+    private static final String READERS = "tidemark.readers";
     private static final String GAPS = "tidemark.gaps";
     private static final String SETTINGS = "tidemark.settings";
     private static final String FAILED = "tidemark.failed";
@@ -26,7 +27,7 @@ final class PartitionCheck {
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
                     + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations"
-                    + "|imported|bounds|cut)|.*\\.damaged");
+                    + "|imported|bounds|cut|readers)|.*\\.damaged");
     private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap|salvaged)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -131,6 +132,8 @@ final class PartitionCheck {
                 checkSealed(entry, "replica metadata", "the next start rewrites it");
             } else if (name.equals(CLEANER)) {
                 checkSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
+            } else if (name.equals(READERS)) {
+                checkSealed(entry, "readers file", "delete it; a reader may then report tombstones that it did not need");
             } else if (name.equals(SETTINGS)) {
                 checkSealed(entry, "settings file", "nothing is deleted until an open sets the policy and retention");
             } else if (name.endsWith(".merge")) {

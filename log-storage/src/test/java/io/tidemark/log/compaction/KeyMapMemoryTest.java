@@ -1,0 +1,33 @@
+package io.tidemark.log.compaction;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Test;
+
+class KeyMapMemoryTest {
+    private static final int LIMIT = 1 << 20;
+
+    @Test
+    void shouldLeaveUpToHalfOfItsMemoryToBuffers() {
+        final int alone = keysThatFit(0, LIMIT);
+        final int withSome = keysThatFit(LIMIT / 4, LIMIT);
+        final int withMany = keysThatFit(4 * LIMIT, 4 * LIMIT + LIMIT / 2);
+        assertTrue(alone > withSome && withSome > withMany, alone + ", " + withSome + ", " + withMany);
+        assertTrue(withMany > alone / 4 && withMany <= alone / 2, alone + ", " + withMany);
+    }
+
+    private static int keysThatFit(int bufferBytes, long reservedBytes) {
+        final KeyMap map = new KeyMap(LIMIT, 1);
+        map.leaveRoomFor(bufferBytes);
+        final UnsafeBuffer key = new UnsafeBuffer(new byte[100]);
+        int count = 0;
+        while (map.put(key, 0, key.capacity(), count)) {
+            count++;
+            key.putInt(0, count);
+        }
+        assertEquals(reservedBytes, map.reservedBytes());
+        return count;
+    }
+}
