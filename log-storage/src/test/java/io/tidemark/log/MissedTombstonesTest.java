@@ -33,7 +33,7 @@ class MissedTombstonesTest {
     }
 
     private void open(Duration tombstoneRetention) {
-        log = Log.openSingleWriter(directory, LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).segmentBytes(1024).tombstoneRetention(tombstoneRetention).build());
+        log = Log.openSingleWriter(directory, LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).segmentBytes(1024).batchBytesMax(1024).tombstoneRetention(tombstoneRetention).build());
     }
 
     private void reopen(Duration tombstoneRetention) {
