@@ -151,7 +151,8 @@ public final class LogPositions {
             final LogView view = state.view();
             // A truncation may be waiting for the lock to lower the stored position.
             final long offset = Math.min(committed.orElse(view.startOffset()), view.endOffset());
-            final TailPosition position = new TailPosition(offset, view.generation(), committed.isEmpty() ? TailPosition.NOT_BEGUN : safeBelow(name, offset));
+            final TailPosition position = new TailPosition(
+                    offset, view.generation(), committed.isEmpty() ? TailPosition.NOT_BEGUN : safeBelow(name, offset));
             if (tails.size() >= NAMES_MAX) {
                 tails.values().removeIf(TailPosition::isClosed);
             }

@@ -28,7 +28,8 @@ import org.agrona.concurrent.NanoClock;
  * {@link IllegalStateException} after {@link #close()}.
  */
 public final class ReadOnlyLog implements AutoCloseable {
-    private static final Pattern BOOKMARK = Pattern.compile("(\\d{1,19}):(\\d{1,18}):([0-9a-f-]{36}|)(?::(\\d{1,19}))?");
+    private static final Pattern BOOKMARK =
+            Pattern.compile("(\\d{1,19}):(\\d{1,18}):([0-9a-f-]{36}|)(?::(\\d{1,19}))?");
 
     private final Path directory;
     private final DirectoryReader reader;
@@ -88,7 +89,9 @@ public final class ReadOnlyLog implements AutoCloseable {
 
     /** Returns the {@link TailPosition#safeBelow()} of a reader that is placed at an offset now. */
     long safeBelowAt(long offset) {
-        return offset <= 0 || offset <= reader.startOffset() ? TailPosition.NOT_BEGUN : reader.compaction().safeBelow();
+        return offset <= 0 || offset <= reader.startOffset()
+                ? TailPosition.NOT_BEGUN
+                : reader.compaction().safeBelow();
     }
 
     private ReadOnlyTail tail(long fromOffset, long safeBelow) {
@@ -120,13 +123,16 @@ public final class ReadOnlyLog implements AutoCloseable {
                             + reader.logId() + "; if the log was created again, read it from its start");
         }
         final long offset = Long.parseLong(parts.group(1));
-        final long safeBelow = offset == 0 ? TailPosition.NOT_BEGUN : Long.parseLong(Objects.requireNonNullElse(parts.group(4), "0"));
-        return new ReadOnlyTail(this, reader, clock, new TailPosition(offset, Long.parseLong(parts.group(2)), safeBelow));
+        final long safeBelow =
+                offset == 0 ? TailPosition.NOT_BEGUN : Long.parseLong(Objects.requireNonNullElse(parts.group(4), "0"));
+        return new ReadOnlyTail(
+                this, reader, clock, new TailPosition(offset, Long.parseLong(parts.group(2)), safeBelow));
     }
 
     String bookmarkOf(TailPosition position) {
         final long offset = position.offset();
-        return offset + ":" + position.generation() + ":" + reader.logId() + (offset > 0 && position.safeBelow() > offset ? ":" + position.safeBelow() : "");
+        return offset + ":" + position.generation() + ":" + reader.logId()
+                + (offset > 0 && position.safeBelow() > offset ? ":" + position.safeBelow() : "");
     }
 
     void requireOpen() {

@@ -264,7 +264,9 @@ public final class ReadOnlyTail implements AutoCloseable {
         discard();
         while (true) {
             limit = isFlushedOnly ? reader.flushedOffset() : Long.MAX_VALUE;
-            final long safeBelow = position.safeBelow() == TailPosition.NOT_BEGUN && !skipsLost ? reader.compaction().safeBelow() : 0;
+            final long safeBelow = position.safeBelow() == TailPosition.NOT_BEGUN && !skipsLost
+                    ? reader.compaction().safeBelow()
+                    : 0;
             try {
                 batches = reader.read(position.offset(), emptyReads != 0);
             } catch (final OffsetOutOfRangeException | CorruptLogException e) {

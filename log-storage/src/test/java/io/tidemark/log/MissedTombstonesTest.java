@@ -33,7 +33,14 @@ class MissedTombstonesTest {
     }
 
     private void open(Duration tombstoneRetention) {
-        log = Log.openSingleWriter(directory, LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).segmentBytes(1024).batchBytesMax(1024).tombstoneRetention(tombstoneRetention).build());
+        log = Log.openSingleWriter(
+                directory,
+                LogConfig.builder()
+                        .cleanupPolicy(CleanupPolicy.COMPACT)
+                        .segmentBytes(1024)
+                        .batchBytesMax(1024)
+                        .tombstoneRetention(tombstoneRetention)
+                        .build());
     }
 
     private void reopen(Duration tombstoneRetention) {
@@ -73,7 +80,9 @@ class MissedTombstonesTest {
     @Test
     void shouldThrowUntilTheTailSeeks() {
         reopen(Duration.ZERO);
-        try (LogTail tail = log.tail(0); LogTail unused = log.tail(0); LogTail atEnd = log.tail(3)) {
+        try (LogTail tail = log.tail(0);
+                LogTail unused = log.tail(0);
+                LogTail atEnd = log.tail(3)) {
             assertEquals(List.of("a", "b", "c"), keys(tail));
             assertEquals(3, delete("a"));
             final MissedTombstonesException missed = assertThrows(MissedTombstonesException.class, tail::advance);
@@ -98,7 +107,8 @@ class MissedTombstonesTest {
         log.compact();
         reopen(Duration.ZERO);
         assertEquals(4, log.tombstonesRemovedBelow());
-        try (LogTail at = log.positions().tail("at"); LogTail after = log.positions().tail("after")) {
+        try (LogTail at = log.positions().tail("at");
+                LogTail after = log.positions().tail("after")) {
             assertThrows(MissedTombstonesException.class, at::advance);
             assertEquals(List.of(), keys(after));
             log.positions().commit("at", at.position());
@@ -130,7 +140,8 @@ class MissedTombstonesTest {
                 assertEquals(List.of("c", "end"), keys(tail), name);
             }
         }
-        try (LogTail early = log.positions().tail("early"); LogTail placed = log.tail(1)) {
+        try (LogTail early = log.positions().tail("early");
+                LogTail placed = log.tail(1)) {
             assertThrows(MissedTombstonesException.class, early::advance);
             assertEquals(List.of("b", "c", "end"), keys(placed));
         }
@@ -150,7 +161,8 @@ class MissedTombstonesTest {
         log.positions().commit("old", 1);
         log.positions().commit("new", 1);
         delete("a");
-        try (LogTail old = log.positions().tail("old"); LogTail fresh = log.positions().tail("new")) {
+        try (LogTail old = log.positions().tail("old");
+                LogTail fresh = log.positions().tail("new")) {
             assertThrows(MissedTombstonesException.class, old::advance);
             assertEquals(List.of("b", "c", "end"), keys(fresh));
         }
@@ -175,14 +187,18 @@ class MissedTombstonesTest {
     @Test
     void shouldTellAReadOnlyTailAndItsBookmark() {
         reopen(Duration.ZERO);
-        try (ReadOnlyLog files = Log.openReadOnly(directory); ReadOnlyTail early = files.tail(0); ReadOnlyTail late = files.tail(0)) {
+        try (ReadOnlyLog files = Log.openReadOnly(directory);
+                ReadOnlyTail early = files.tail(0);
+                ReadOnlyTail late = files.tail(0)) {
             while (early.advance()) {
                 assertTrue(early.position() <= 3);
             }
             final String bookmark = early.bookmark();
             delete("a");
             assertThrows(MissedTombstonesException.class, () -> early.next(Duration.ofSeconds(30)));
-            assertThrows(MissedTombstonesException.class, () -> files.resume(bookmark).advance());
+            assertThrows(
+                    MissedTombstonesException.class,
+                    () -> files.resume(bookmark).advance());
             early.seek(early.position());
             assertTrue(early.advance());
 

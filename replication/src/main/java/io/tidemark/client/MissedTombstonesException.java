@@ -29,8 +29,10 @@ public final class MissedTombstonesException extends TidemarkException {
         super(
                 ErrorCode.RECORDS_LOST,
                 "compaction removed tombstones that this consumer has not read, so it may keep deleted keys: topic="
-                        + topic + ", partition=" + partition + ", position=" + position + ", removedBelow=" + removedBelow
-                        + "; discard what was built from the partition and seek to the beginning, or seek to " + position
+                        + topic + ", partition=" + partition + ", position=" + position + ", removedBelow="
+                        + removedBelow
+                        + "; discard what was built from the partition and seek to the beginning, or seek to "
+                        + position
                         + " to continue without these deletions ('tidemark group reset-offsets' does either for a group);"
                         + " a longer delete.retention.ms gives consumers more time",
                 null);

@@ -612,8 +612,8 @@ public final class ConsumeService {
                 .logStartOffset(partition == null ? -1 : partition.logStartForClients())
                 .lostFrom(common == null ? -1 : common.endOffset())
                 .lostAfterEpoch(common == null ? Log.NO_EPOCH : common.epoch())
-.safeBelow(code == ErrorCode.NONE ? consume.safeBelow : -1)
-.removedBelow(partition == null ? -1 : partition.log.tombstonesRemovedBelow())
+                .safeBelow(code == ErrorCode.NONE ? consume.safeBelow : -1)
+                .removedBelow(partition == null ? -1 : partition.log.tombstonesRemovedBelow())
                 .message(message);
     }
 }

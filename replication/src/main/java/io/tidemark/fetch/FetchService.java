@@ -547,7 +547,7 @@ public final class FetchService {
                     .highWatermark(highWatermark)
                     .logStartOffset(logStartOffset)
                     .tombstoneLimit(entry.sentTombstoneLimit)
-.removedBelow(partition == null ? 0 : partition.log.tombstonesRemovedBelow())
+                    .removedBelow(partition == null ? 0 : partition.log.tombstonesRemovedBelow())
                     .payloadLength(entry.payloadLength);
             entry.sentHighWatermark = highWatermark;
             entry.knownHighWatermark = highWatermark;

@@ -28,7 +28,11 @@ final class GroupRecords {
     private GroupRecords() {}
 
     static GroupLog.Entry offset(String group, GroupOffset offset) {
-        Output value = new Output().int64(offset.offset()).int32(offset.leaderEpoch()).string(offset.topic()).string(offset.metadata());
+        Output value = new Output()
+                .int64(offset.offset())
+                .int32(offset.leaderEpoch())
+                .string(offset.topic())
+                .string(offset.metadata());
         if (offset.safeBelow() != GroupOffset.UNCHECKED) {
             value.int64(offset.safeBelow());
         }

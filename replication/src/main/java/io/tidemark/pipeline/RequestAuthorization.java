@@ -130,7 +130,9 @@ final class RequestAuthorization {
                     .highWatermark(-1)
                     .logStartOffset(-1)
                     .lostFrom(-1)
-                    .lostAfterEpoch(-1).safeBelow(-1).removedBelow(-1)
+                    .lostAfterEpoch(-1)
+                    .safeBelow(-1)
+                    .removedBelow(-1)
                     .message(denial);
             send();
         }

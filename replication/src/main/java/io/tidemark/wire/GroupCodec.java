@@ -72,7 +72,9 @@ public final class GroupCodec {
                     .topicIdLow(offset.topicId().getLeastSignificantBits())
                     .partition(offset.partition())
                     .nextOffset(offset.offset())
-                    .leaderEpoch(offset.leaderEpoch()).safeBelow(offset.safeBelow()).topic(offset.topic())
+                    .leaderEpoch(offset.leaderEpoch())
+                    .safeBelow(offset.safeBelow())
+                    .topic(offset.topic())
                     .metadata(offset.metadata());
         }
         out.groupId(request.group())
@@ -118,7 +120,9 @@ public final class GroupCodec {
                     .topicIdLow(offset.topicId().getLeastSignificantBits())
                     .partition(offset.partition())
                     .nextOffset(offset.offset())
-                    .leaderEpoch(offset.leaderEpoch()).safeBelow(offset.safeBelow()).topic(offset.topic())
+                    .leaderEpoch(offset.leaderEpoch())
+                    .safeBelow(offset.safeBelow())
+                    .topic(offset.topic())
                     .metadata(offset.metadata());
         }
         out.host(at.host()).memberId(reply.memberId()).message(reply.message());
@@ -133,8 +137,8 @@ public final class GroupCodec {
         List<GroupOffset> offsets = new ArrayList<>();
         for (GroupRequestDecoder.OffsetsDecoder at : in.offsets()) {
             UUID id = new UUID(at.topicIdHigh(), at.topicIdLow());
-            offsets.add(
-                    new GroupOffset(at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata(), at.safeBelow()));
+            offsets.add(new GroupOffset(
+                    at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata(), at.safeBelow()));
         }
         String group = in.groupId();
         Membership member = new Membership(in.memberId(), in.instanceId(), in.generation());
@@ -181,8 +185,8 @@ public final class GroupCodec {
         List<GroupOffset> offsets = new ArrayList<>();
         for (GroupReplyDecoder.OffsetsDecoder at : in.offsets()) {
             UUID id = new UUID(at.topicIdHigh(), at.topicIdLow());
-            offsets.add(
-                    new GroupOffset(at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata(), at.safeBelow()));
+            offsets.add(new GroupOffset(
+                    at.topic(), id, at.partition(), at.nextOffset(), at.leaderEpoch(), at.metadata(), at.safeBelow()));
         }
         GroupReply.Location coordinator = new GroupReply.Location(in.brokerId(), in.host(), in.port(), in.lane());
         String memberId = in.memberId();

@@ -10,7 +10,8 @@ import java.util.UUID;
  * @param leaderEpoch the epoch of the last batch read, or -1
  * @param safeBelow the reader needs no tombstone below this offset; {@link #UNCHECKED} if it begins anew at the offset
  */
-public record GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata, long safeBelow) {
+public record GroupOffset(
+        String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata, long safeBelow) {
     /** The {@code safeBelow} of a reset, and of a commit by a client that does not check for missed tombstones. */
     public static final long UNCHECKED = -1;
 

@@ -105,7 +105,10 @@ public final class Schema {
                 1,
                 shape("GroupRequest", 25)
                         .group(shape("entries", 0).data("name", "content"))
-                        .group(shape("offsets", 32).data("topic", "metadata").since(3).fields(8))
+                        .group(shape("offsets", 32)
+                                .data("topic", "metadata")
+                                .since(3)
+                                .fields(8))
                         .data("groupId", "memberId", "instanceId", "clientId", "protocolType"));
         message(
                 1,
@@ -113,7 +116,10 @@ public final class Schema {
                         .group(shape("groups", 4).data("groupId", "state", "protocolType", "protocol", "leaderId"))
                         .group(shape("members", 0)
                                 .data("memberId", "instanceId", "clientId", "subscription", "assignment"))
-                        .group(shape("offsets", 32).data("topic", "metadata").since(3).fields(8))
+                        .group(shape("offsets", 32)
+                                .data("topic", "metadata")
+                                .since(3)
+                                .fields(8))
                         .data("host", "memberId", "message"));
         message(1, shape("ConditionalProduceRequest", 48));
         message(1, shape("DeleteRecordsRequest", 36));
@@ -153,7 +159,11 @@ public final class Schema {
         message(
                 0,
                 shape("FetchReply", 10)
-                        .group(shape("partitions", 58).since(1).fields(8).since(3).fields(8))
+                        .group(shape("partitions", 58)
+                                .since(1)
+                                .fields(8)
+                                .since(3)
+                                .fields(8))
                         .since(2)
                         .group(shape("rounds", 32)));
     }

@@ -35,7 +35,8 @@ class MemoryDefaultsTest {
         BrokerConfig large = config(256 * MIB).lanes(1).build();
         assertEquals(11 * MIB, MemoryDefaults.workingBytes(large));
         assertEquals(Math.min(29 * MIB, NettyTransport.directMemoryMax() / 4), MemoryDefaults.replyBytes(large));
-        assertEquals(7 * MIB, MemoryDefaults.replyBytes(config(64 * MIB).lanes(16).build()));
+        assertEquals(
+                7 * MIB, MemoryDefaults.replyBytes(config(64 * MIB).lanes(16).build()));
     }
 
     @Test

@@ -38,7 +38,7 @@ class MissedTombstonesTest {
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses());
                     Producer producer = client.producer();
-                    Consumer paused = consumer(client, ConsumerConfig.builder().fetchMaxBytes(1))) {
+                    Consumer paused = consumer(client, ConsumerConfig.builder().fetchMaxBytes(1024))) {
                 client.admin()
                         .createTopic(NewTopic.builder(TOPIC)
                                 .assignment(List.of(List.of(1, 2)))
@@ -65,16 +65,24 @@ class MissedTombstonesTest {
                 Cluster.await("tombstone removal", () -> readAll(client).equals(List.of("b", "c", "end")));
                 commitAfter(client, "latest", "b");
                 paused.resume(List.of(PARTITION));
-                assertEquals(4, assertThrows(MissedTombstonesException.class, () -> readTo(paused, "end")).removedBelow());
+                assertEquals(
+                        4,
+                        assertThrows(MissedTombstonesException.class, () -> readTo(paused, "end"))
+                                .removedBelow());
                 paused.seekToBeginning();
                 assertEquals(List.of("b", "c", "end"), readTo(paused, "end"));
 
                 try (Consumer accepts = inGroup(client, "accepts")) {
-                    accepts.seek(TOPIC, 0, assertThrows(MissedTombstonesException.class, () -> readTo(accepts, "end")).position());
+                    accepts.seek(
+                            TOPIC,
+                            0,
+                            assertThrows(MissedTombstonesException.class, () -> readTo(accepts, "end"))
+                                    .position());
                     accepts.commit();
                 }
                 client.admin().alterConsumerGroupOffsets("reset", Map.of(PARTITION, new OffsetAndMetadata(2)));
-                try (Consumer earliest = consumer(client, ConsumerConfig.builder().groupId("earliest").autoOffsetReset(OffsetReset.EARLIEST))) {
+                try (Consumer earliest = consumer(
+                        client, ConsumerConfig.builder().groupId("earliest").autoOffsetReset(OffsetReset.EARLIEST))) {
                     earliest.assign(TOPIC);
                     assertEquals(REST, readTo(earliest, "end"));
                 }
@@ -82,7 +90,8 @@ class MissedTombstonesTest {
 
                 // The new replica has removed nothing itself, and the coordinators load their offsets again.
                 client.admin().reassign(List.of(new PartitionMove(TOPIC, 0, List.of(3))));
-                Cluster.await("the move", () -> cluster.state(TOPIC, 0).assignment().equals(List.of(3)));
+                Cluster.await(
+                        "the move", () -> cluster.state(TOPIC, 0).assignment().equals(List.of(3)));
                 for (int broker = 1; broker <= 3; broker++) {
                     cluster.close(broker);
                     cluster.start(broker);
@@ -94,9 +103,13 @@ class MissedTombstonesTest {
 
     private static void requireOnlyEarlyIsTold(Client client) {
         for (ReadFrom from : ReadFrom.values()) {
-            try (Consumer early = consumer(client, ConsumerConfig.builder().groupId("early").readFrom(from))) {
+            try (Consumer early =
+                    consumer(client, ConsumerConfig.builder().groupId("early").readFrom(from))) {
                 early.assign(TOPIC);
-                assertEquals(2, assertThrows(MissedTombstonesException.class, () -> readTo(early, "end")).position());
+                assertEquals(
+                        2,
+                        assertThrows(MissedTombstonesException.class, () -> readTo(early, "end"))
+                                .position());
                 early.commit();
             }
         }

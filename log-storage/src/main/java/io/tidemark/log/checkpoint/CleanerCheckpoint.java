@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
  * @param passes when the offsets from {@code firstTombstone} on were first compacted, oldest first
  * @param removedBelow the offset after the last tombstone that was removed, or 0; stored before the removal
  */
-public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long tombstoneLimit, List<Pass> passes, long removedBelow) {
+public record CleanerCheckpoint(
+        long cleanedOffset, long firstTombstone, long tombstoneLimit, List<Pass> passes, long removedBelow) {
     public static final String FILE_NAME = "tidemark.cleaner";
     public static final CleanerCheckpoint EMPTY = new CleanerCheckpoint(0, 0, 0, List.of(), 0);
 
@@ -89,7 +90,7 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long to
                 logDir.directory().resolve(FILE_NAME),
                 "version=1\ncleanedOffset=" + cleanedOffset + "\nfirstTombstone=" + firstTombstone + "\ntombstoneLimit="
                         + tombstoneLimit + "\npasses=" + times + "\n"
- + (removedBelow > 0 ? "removedBelow=" + removedBelow + "\n" : ""));
+                        + (removedBelow > 0 ? "removedBelow=" + removedBelow + "\n" : ""));
     }
 
     /**
@@ -101,7 +102,8 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long to
     }
 
     public static CleanerCheckpoint read(FileSystem fileSystem, Path logDirectory, long nowMs) throws IOException {
-        final String text = Objects.requireNonNullElse(SmallFile.readSealed(fileSystem, logDirectory.resolve(FILE_NAME)), "");
+        final String text =
+                Objects.requireNonNullElse(SmallFile.readSealed(fileSystem, logDirectory.resolve(FILE_NAME)), "");
         final Matcher head = HEAD.matcher(text);
         if (!head.lookingAt()) {
             return EMPTY;
@@ -115,6 +117,7 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long to
                 SmallNumber.parse(head.group(1)),
                 SmallNumber.parse(head.group(2)),
                 SmallNumber.parse(head.group(3)),
-                passes, removed.find() ? Long.parseLong(removed.group(1)) : 0);
+                passes,
+                removed.find() ? Long.parseLong(removed.group(1)) : 0);
     }
 }

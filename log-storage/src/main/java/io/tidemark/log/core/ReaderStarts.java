@@ -51,7 +51,9 @@ public final class ReaderStarts {
         final long safeBelow;
         if (tail != null && (offset == tail.offset() || (!tail.isClosed() && offset >= previous))) {
             final long ofTail = tail.safeBelow();
-            safeBelow = TailPosition.hasMissed(tail.offset(), ofTail, removedBelow) ? ofTail : Math.max(ofTail, removedBelow);
+            safeBelow = TailPosition.hasMissed(tail.offset(), ofTail, removedBelow)
+                    ? ofTail
+                    : Math.max(ofTail, removedBelow);
         } else if (previous >= 0 && offset >= previous) {
             final long stored = safeBelow(name, previous);
             safeBelow = TailPosition.hasMissed(previous, stored, removedBelow) ? TailPosition.NOT_BEGUN : stored;

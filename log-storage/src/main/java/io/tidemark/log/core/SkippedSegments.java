@@ -85,7 +85,8 @@ final class SkippedSegments {
                 Math.max(stored.cleanedOffset(), reachedOffset),
                 stored.firstTombstone(),
                 stored.tombstoneLimit(),
-                stored.passes(), stored.removedBelow());
+                stored.passes(),
+                stored.removedBelow());
     }
 
     /** Records the end of a pass, and returns the checkpoint to store. */

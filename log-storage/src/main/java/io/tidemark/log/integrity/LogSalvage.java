@@ -174,7 +174,9 @@ public final class LogSalvage {
         }
         if (keepsOriginals && fileSystem.exists(logDir.directory().resolve(CleanerCheckpoint.FILE_NAME))) {
             // Compaction starts over, so that it keeps the new lost batches for as long as a new tombstone.
-            CleanerCheckpoint.EMPTY.withRemovedBelow(CleanerCheckpoint.read(logDir, 0).removedBelow()).write(logDir);
+            CleanerCheckpoint.EMPTY
+                    .withRemovedBelow(CleanerCheckpoint.read(logDir, 0).removedBelow())
+                    .write(logDir);
         }
     }
 

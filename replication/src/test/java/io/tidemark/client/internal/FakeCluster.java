@@ -464,7 +464,9 @@ public final class FakeCluster implements AutoCloseable {
                     .highWatermark(end)
                     .logStartOffset(partition == null ? -1 : partition.logStart)
                     .lostFrom(-1)
-                    .lostAfterEpoch(-1).safeBelow(-1).removedBelow(-1)
+                    .lostAfterEpoch(-1)
+                    .safeBelow(-1)
+                    .removedBelow(-1)
                     .message("");
             connection.send(writer.buffer(), 0, writer.length(), payload, 0, length);
         }

@@ -133,7 +133,8 @@ final class PartitionCheck {
             } else if (name.equals(CLEANER)) {
                 checkSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
             } else if (name.equals(READERS)) {
-                checkSealed(entry, "readers file", "delete it; a reader may then report tombstones that it did not need");
+                checkSealed(
+                        entry, "readers file", "delete it; a reader may then report tombstones that it did not need");
             } else if (name.equals(SETTINGS)) {
                 checkSealed(entry, "settings file", "nothing is deleted until an open sets the policy and retention");
             } else if (name.endsWith(".merge")) {

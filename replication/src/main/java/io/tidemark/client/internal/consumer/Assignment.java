@@ -218,7 +218,8 @@ final class Assignment {
         return recreated;
     }
 
-    private void move(AssignedPartition partition, long offset, @Nullable UUID topicId, boolean setsTopic, boolean beginsAnew) {
+    private void move(
+            AssignedPartition partition, long offset, @Nullable UUID topicId, boolean setsTopic, boolean beginsAnew) {
         final List<SeenEpochs.Range> before = partition.seen().before(offset);
         final int epoch = partition.seen().epochBefore(offset);
         final int generation = partition.newGeneration();
@@ -227,8 +228,8 @@ final class Assignment {
             partition.fetchFrom(generation, offset);
             partition.fetchAfter(before);
             if (beginsAnew) {
- partition.fetchTombstones().reset(GroupOffset.UNCHECKED);
- }
+                partition.fetchTombstones().reset(GroupOffset.UNCHECKED);
+            }
             if (setsTopic) {
                 partition.fetchTopicId(topicId);
             }

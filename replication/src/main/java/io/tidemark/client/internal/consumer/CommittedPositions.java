@@ -90,7 +90,10 @@ final class CommittedPositions {
             } else if (committed == null) {
                 partition.fetchedTo(wasRecreated(partition, reply) ? AssignedPartition.BEGINNING : partition.start());
             } else {
-                partition.fetchTombstones().reset(safeBelow.getOrDefault(new Key(partition.fetchTopicId(), partition.partition()), GroupOffset.UNCHECKED));
+                partition
+                        .fetchTombstones()
+                        .reset(safeBelow.getOrDefault(
+                                new Key(partition.fetchTopicId(), partition.partition()), GroupOffset.UNCHECKED));
                 fetcher.startAt(partition, committed.offset(), committed.leaderEpoch());
             }
         }

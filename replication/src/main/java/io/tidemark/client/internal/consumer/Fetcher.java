@@ -421,8 +421,13 @@ final class Fetcher {
             onDenied(partition, cannotRead(partition, code, reply.message()));
         } else if (code != ErrorCode.NONE) {
             onError(partition, code, reply.message());
-        } else if (!partition.fetchTombstones().accepts(partition.fetchOffset(), reply.logStartOffset(), reply.safeBelow(), reply.removedBelow())) {
-            stop(partition, new MissedTombstonesException(partition.topic(), partition.partition(), partition.fetchOffset(), reply.removedBelow()));
+        } else if (!partition
+                .fetchTombstones()
+                .accepts(partition.fetchOffset(), reply.logStartOffset(), reply.safeBelow(), reply.removedBelow())) {
+            stop(
+                    partition,
+                    new MissedTombstonesException(
+                            partition.topic(), partition.partition(), partition.fetchOffset(), reply.removedBelow()));
         } else if (partition.fetchHasBacklog()) {
             take(partition, frame, request, reply.highWatermark());
         } else if (partition.fetchLacksEpoch() && partition.fetchOffset() == reply.highWatermark()) {

@@ -88,7 +88,8 @@ final class GroupCommits {
             Membership sender,
             Map<TopicPartition, OffsetAndMetadata> offsets,
             Map<TopicPartition, UUID> topicIds,
-            List<TopicPartition> rewound, boolean isExplicit) {}
+            List<TopicPartition> rewound,
+            boolean isExplicit) {}
 
     private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> send(
             Commit commit, Map<TopicPartition, OffsetAndMetadata> reported) {
@@ -200,9 +201,10 @@ final class GroupCommits {
             }
             final UUID id = read.getOrDefault(name, topic.topicId());
             final TombstoneCheck check = checks.get(name);
-            final long safeBelow = check == null ? GroupOffset.UNCHECKED : check.toCommit(at.offset(), commit.isExplicit);
-            result.add(
-                    new GroupOffset(name.topic(), id, name.partition(), at.offset(), at.leaderEpoch(), at.metadata(), safeBelow));
+            final long safeBelow =
+                    check == null ? GroupOffset.UNCHECKED : check.toCommit(at.offset(), commit.isExplicit);
+            result.add(new GroupOffset(
+                    name.topic(), id, name.partition(), at.offset(), at.leaderEpoch(), at.metadata(), safeBelow));
         });
         return result;
     }
