@@ -7,8 +7,8 @@ package io.tidemark.log;
  * @param earlyRolls how many segments were rolled because the indexes of active segments were too large
  * @param segmentBytes the estimate for closed segments, without their indexes
  * @param enlargedSegments how many segments were opened with more than the configured size because of that estimate
- * @param cleanerBytes {@link LogStoreConfig#cleanerMemoryBytes()} while maintenance compacts a log, or more if its batches
- *     need larger buffers than fit in that; otherwise 0
+ * @param cleanerBytes {@link LogStoreConfig#cleanerMemoryBytes()} while maintenance compacts a log, or more if
+ *     its batches need larger buffers than fit in that; otherwise 0
  */
 public record LogStoreMemory(
         long indexBytes, long earlyRolls, long segmentBytes, long enlargedSegments, long cleanerBytes) {}

@@ -33,7 +33,8 @@ public final class MissedTombstonesException extends TidemarkException {
                         + removedBelow
                         + "; discard what was built from the partition and seek to the beginning, or seek to "
                         + position
-                        + " to continue without these deletions ('tidemark group reset-offsets' does either for a group);"
+                        + " to continue without these deletions"
+                        + " ('tidemark group reset-offsets' does either for a group);"
                         + " a longer delete.retention.ms gives consumers more time",
                 null);
         this.topic = topic;

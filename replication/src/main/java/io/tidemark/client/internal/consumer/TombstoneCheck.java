@@ -50,7 +50,7 @@ final class TombstoneCheck {
         return true;
     }
 
-    /** Returns the value to commit with an offset. One that the application chose may lie before records it has read. */
+    /** Returns the value to commit with an offset. An explicit one may lie before records that were read. */
     long toCommit(long offset, boolean isExplicit) {
         if (safeBelow == GroupOffset.UNCHECKED || offset <= emptyUpTo) {
             return offset <= logStart ? GroupOffset.UNCHECKED : logSafeBelow;
