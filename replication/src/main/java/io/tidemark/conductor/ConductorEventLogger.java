@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,8 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     private final AtomicLong conductorStalls = new AtomicLong();
     private final AtomicLong unexpectedFailures = new AtomicLong();
     private volatile long brokenReplicas;
+    private volatile long copiedOffsets;
+    private volatile long throttleWaitMs;
     private volatile boolean hasFailed;
     /** Whether the broker has registered, or has said why it cannot. */
     private volatile boolean isStartReported;
@@ -80,6 +83,8 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
         all.put("broker.suspicions", suspicions.get());
         all.put("conductor.dropped", droppedRequests.get());
         all.put("replicas.broken", brokenReplicas);
+        all.put("copy.offsets", copiedOffsets);
+        all.put("throttle.wait.ms", throttleWaitMs);
         all.put("lane.stalls", laneStalls.get());
         all.put("conductor.stalls", conductorStalls.get());
         all.put("broker.failed", hasFailed ? 1L : 0L);
@@ -88,6 +93,16 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     String lastFailure() {
         return lastFailure;
+    }
+
+    void growthStalled(int broker, int partitions, long pauseNs) {
+        LOG.warn(
+                "Broker {} copies nothing to its new replicas, so they go to other brokers or are cancelled:"
+                        + " partitions={}, retryAfterSeconds={}; check whether its disk is full or has failed, and its"
+                        + " connections to the leaders",
+                broker,
+                partitions,
+                TimeUnit.NANOSECONDS.toSeconds(pauseNs));
     }
 
     void laneStalled(String what) {
@@ -183,6 +198,11 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     void requestDropped() {
         droppedRequests.incrementAndGet();
+    }
+
+    void copies(long offsets, long throttleWaitNs) {
+        copiedOffsets = offsets;
+        throttleWaitMs = TimeUnit.NANOSECONDS.toMillis(throttleWaitNs);
     }
 
     void brokenReplicas(int count) {

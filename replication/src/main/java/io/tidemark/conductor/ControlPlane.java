@@ -38,6 +38,7 @@ import java.util.function.Consumer;
  */
 final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     private static final int COMMANDS_PER_CYCLE = 256;
+    private static final long SAMPLE_INTERVAL_NS = 1_000_000_000L;
     private static final long PARK_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -66,6 +67,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     private final Watch brokersWatch;
     private boolean isServing = true;
     private long nowNs;
+    private long sampleAtNs = Long.MIN_VALUE;
 
     /** Opens the transport and the watches. {@code onRejected} runs if the broker is barred from the cluster. */
     ControlPlane(ConductorState state, List<LaneAgent> agents, BrokerProfile profile, Consumer<String> onRejected) {
@@ -98,7 +100,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
                 new IsrProposals(coordination, calls, view, context.random(), new IsrListener(this, lanes, metadata));
 
         controller = new ControllerDriver(
-                brokerId, newControllerContext(handshakes), new ControllerListener(this, metadata, roles, disk, log));
+                brokerId, newControllerContext(handshakes), new ControllerListener(this, metadata, roles, disk, context.throttle(), log));
         FailureListener failures = new FailureListener(this, lanes, log);
         ControllerEviction eviction = new ControllerEviction(coordination, calls, failures);
         detector = new FailureDetector(transport, handshakes, view, controller, eviction, failures);
@@ -177,8 +179,16 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
             count += failedReplicas.tick(nowNs);
             count += rollbacks.tick(session.registration(), nowNs);
             count += state.view().publish() ? 1 : 0;
+            sampleCopies();
         }
         return count + lanes.drain();
+    }
+
+    private void sampleCopies() {
+        if (nowNs >= sampleAtNs) {
+            sampleAtNs = nowNs + SAMPLE_INTERVAL_NS;
+            log.copies(roles.copiedOffsets(), state.context().throttle().waitNs(nowNs));
+        }
     }
 
     void park() {

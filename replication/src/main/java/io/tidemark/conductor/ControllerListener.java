@@ -3,6 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.conductor.controller.ControllerEvents;
 import io.tidemark.coordination.Key;
+import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
@@ -17,6 +18,7 @@ record ControllerListener(
         MetadataApplier metadata,
         RoleDriver roles,
         MaintenanceAgent maintenance,
+        ReplicationThrottle throttle,
         ConductorEventLogger log)
         implements ControllerEvents {
     @Override
@@ -48,6 +50,16 @@ record ControllerListener(
     @Override
     public Optional<LogEnd> logEnd(PartitionId id) {
         return roles.logEnd(id);
+    }
+
+    @Override
+    public long throttleRate() {
+        return throttle.bytesPerSecond();
+    }
+
+    @Override
+    public void growthStalled(int broker, int partitions, long pauseNs) {
+        log.growthStalled(broker, partitions, pauseNs);
     }
 
     @Override

@@ -95,6 +95,7 @@ final class RoleDriver {
     private Runnable onChange = () -> {};
     private Replica self = Replica.NONE;
     private int opening;
+    private long copiedOffsets;
 
     RoleDriver(
             int brokerId,
@@ -220,6 +221,22 @@ final class RoleDriver {
                 new LogEpochs(handle.log()).lastBatchEpoch(),
                 endOffset,
                 Math.max(0, Math.min(highWatermark, endOffset))));
+    }
+
+    /**
+     * Returns how far the log ends of the replicas that are being added have advanced, as seen by the calls so far.
+     * Records that are copied again after a log has failed do not count.
+     */
+    long copiedOffsets() {
+        for (Slot slot : slots.values()) {
+            if (slot.partition.state().isReassigning()
+                    && slot.partition.state().adding().contains(brokerId)) {
+                long end = logEnd(slot.partition.id()).map(LogEnd::offset).orElse(0L);
+                copiedOffsets += Math.max(0, end - slot.copiedEnd);
+                slot.copiedEnd = Math.max(slot.copiedEnd, end);
+            }
+        }
+        return copiedOffsets;
     }
 
     /** Returns whether the replica was reassigned to other brokers and its log still exists. */
@@ -456,6 +473,7 @@ final class RoleDriver {
         private boolean isWanted;
         private boolean isRemoved;
         private long failedIn = -1;
+        private long copiedEnd;
         private boolean isCorrupt;
 
         private Slot(StoredPartition partition) {

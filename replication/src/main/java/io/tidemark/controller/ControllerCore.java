@@ -44,6 +44,7 @@ public final class ControllerCore {
     private final DeadProcesses dead = new DeadProcesses();
     private final DrainedBrokers drained = new DrainedBrokers();
     private final PartitionRequestHandler partitionRequests;
+    private final GrowthTargets growthTargets;
     private final ReplicaGrowth growth;
     private final PreferredLeaderBalance balance;
     private final UncleanElections unclean;
@@ -62,7 +63,8 @@ public final class ControllerCore {
         this.unclean = new UncleanElections(settings.electionWaitNs());
         this.topics = new TopicRequestHandler(
                 controllerEpoch, random, out, isDeletionAllowed, settings.brokerWide(), this::partition);
-        this.growth = new ReplicaGrowth(topics, drained);
+        this.growthTargets = new GrowthTargets(out);
+        this.growth = new ReplicaGrowth(topics, drained, growthTargets);
         this.partitionRequests = new PartitionRequestHandler(out, growth);
     }
 
@@ -209,12 +211,20 @@ public final class ControllerCore {
                 : Optional.empty();
     }
 
+    /** Sets the replication throttle, under which a copy may pause for longer. */
+    public void onThrottle(long bytesPerSecond) {
+        growthTargets.onThrottle(bytesPerSecond);
+    }
+
     /** Runs timed work and returns the number of decisions made. */
     public int tick(long nowNs) {
         if (resigned) {
             return 0;
         }
         topics.updateGroupsDurability().ifPresent(this::decideAllOf);
+        if (growthTargets.tick(nowNs)) {
+            partitions.values().forEach(this::decide);
+        }
         return checkUncleanElections(nowNs) + decideEach(growth.tick(nowNs)) + balance(nowNs);
     }
 
@@ -232,8 +242,9 @@ public final class ControllerCore {
         return due.size();
     }
 
-    /** Records a replica's log end. Ignored unless an unclean election is being considered. */
+    /** Records a replica's log end. Ignored unless it is being added, or an unclean election is being considered. */
     public void onLogEnd(PartitionId id, Replica replica, LogEnd end) {
+        growthTargets.onLogEnd(id, replica, end.offset());
         UncleanElections.Wait wait = unclean.find(id);
         Slot slot = partitions.get(id);
         if (!resigned && wait != null && slot != null) {

@@ -44,6 +44,9 @@ public interface ControllerDecisions {
     /** Requests a replica's log end for {@link ControllerCore#onLogEnd}. The core retries if no reply arrives. */
     void askLogEnd(PartitionId id, Replica replica);
 
+    /** Reports that the replicas that were added to a broker make no progress, and how long it gets no others. */
+    void growthStalled(int broker, int partitions, long pauseNs);
+
     /** Called once per request, unless the controller resigns first. */
     void reply(long requestId, AdminResult result);
 }

@@ -5,6 +5,7 @@ import io.tidemark.image.GrowthScope;
 import io.tidemark.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,7 +25,8 @@ import java.util.stream.Stream;
  * every running broker.
  *
  * <p>Each step is an ordinary reassignment that adds one broker. The effective min ISR therefore rises only once the
- * new replica is in sync, and a new controller continues from the partition states.
+ * new replica is in sync, and a new controller continues from the partition states. A step that
+ * {@linkplain GrowthTargets makes no progress} gets another broker, or is cancelled.
  *
  * <p>A partition whose replicas an operator chooses leaves the topic's {@link GrowthScope}. That is stored before the
  * reassignment, so that no controller can see the result and add a replica to it.
@@ -37,6 +39,7 @@ public final class ReplicaGrowth {
 
     private final TopicRequestHandler topics;
     private final DrainedBrokers drained;
+    private final GrowthTargets targets;
     private final Set<PartitionId> copying = new HashSet<>();
     private final Set<PartitionId> queued = new LinkedHashSet<>();
     /** The partitions that must leave the stored scope, by topic id. */
@@ -45,7 +48,8 @@ public final class ReplicaGrowth {
     private boolean hasStored;
     private long storedNs;
 
-    ReplicaGrowth(TopicRequestHandler topics, DrainedBrokers drained) {
+    ReplicaGrowth(TopicRequestHandler topics, DrainedBrokers drained, GrowthTargets targets) {
+        this.targets = targets;
         this.topics = topics;
         this.drained = drained;
     }
@@ -67,8 +71,9 @@ public final class ReplicaGrowth {
                         .anyMatch(broker -> liveBrokers.containsKey(broker) && isBehind(state, broker))) {
             queued.remove(id);
             copying.add(id);
-            return Optional.empty();
+            return whileCopying(topic, id, state, liveBrokers);
         }
+        targets.forget(id);
         Optional<PartitionState> step =
                 isLed && mayAdd(state, liveBrokers) ? withNewReplica(topic, id, state, liveBrokers) : Optional.empty();
         if (step.isEmpty()) {
@@ -78,6 +83,31 @@ public final class ReplicaGrowth {
             return Optional.empty();
         }
         return step;
+    }
+
+    private Optional<PartitionState> whileCopying(
+            TopicState topic, PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+        BrokerRegistration added =
+                isStep(state) ? liveBrokers.get(state.adding().get(0)) : null;
+        if (added == null) {
+            targets.forget(id);
+            return Optional.empty();
+        }
+        targets.watch(id, processOf(added));
+        if (!targets.avoids(processOf(added))) {
+            return Optional.empty();
+        }
+        return withNewReplica(topic, id, state, liveBrokers)
+                .or(() -> Optional.ofNullable(PartitionReassignment.cancel(id.toString(), state, liveBrokers)
+                        .next()));
+    }
+
+    private static Replica processOf(BrokerRegistration broker) {
+        return new Replica(broker.broker(), broker.incarnation());
+    }
+
+    private static boolean isStep(PartitionState state) {
+        return state.removing().isEmpty() && state.adding().size() == 1;
     }
 
     /** The groups topic also follows the fsynced topics, even if an operator has chosen its replicas. */
@@ -94,21 +124,20 @@ public final class ReplicaGrowth {
     /** A step whose new broker is gone is replaced. */
     private static boolean mayAdd(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         return !state.isReassigning()
-                || (state.removing().isEmpty()
-                        && state.adding().size() == 1
-                        && !liveBrokers.containsKey(state.adding().get(0)));
+                || (isStep(state) && !liveBrokers.containsKey(state.adding().get(0)));
     }
 
     private Optional<PartitionState> withNewReplica(
             TopicState topic, PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         List<String> racks = liveBrokers.values().stream()
-                .filter(broker -> state.isReplica(broker.broker()))
+                .filter(broker -> state.assignment().contains(broker.broker()))
                 .map(BrokerRegistration::rack)
                 .filter(rack -> !rack.isEmpty())
                 .toList();
         List<BrokerRegistration> free = liveBrokers.values().stream()
                 .filter(broker -> broker.isRunning()
                         && !drained.excludes(broker)
+                        && !targets.avoids(processOf(broker))
                         && broker.schemaVersion() >= topic.config().sinceVersion()
                         && !state.isReplica(broker.broker()))
                 .toList();
@@ -181,5 +210,6 @@ public final class ReplicaGrowth {
     void forget(PartitionId id) {
         queued.remove(id);
         copying.remove(id);
+        targets.forget(id);
     }
 }

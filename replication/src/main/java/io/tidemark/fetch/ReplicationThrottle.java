@@ -38,6 +38,11 @@ public final class ReplicationThrottle {
         return schedule.bytesPerSecond;
     }
 
+    /** Returns the time until the last reservation ends, or 0. */
+    public long waitNs(long nowNs) {
+        return Math.max(nowNs, schedule.endNs.get()) - nowNs;
+    }
+
     boolean isLimited() {
         return bytesPerSecond() != UNLIMITED;
     }

@@ -199,6 +199,55 @@ class BalanceTest {
     }
 
     @Test
+    void shouldNameAFullTargetAndChooseAnotherOrEnd() {
+        start(2);
+        admin.createTopic("t", 4, 2);
+        write(4, 8);
+        cluster.start(3, config -> config.reserveBytes(Long.MAX_VALUE / 2));
+        cluster.awaitBrokersKnown();
+        String full = "broker 3 cannot take new replicas, because its disk is full";
+
+        assertRejected(full, () -> admin.drainBrokers(List.of(1), RUN));
+        assertRejected(full, () -> admin.setReplicationFactor("t", 2, RUN));
+        Cluster.await("the cancellations", () -> partitions().noneMatch(PartitionDescription::isReassigning));
+        awaitReplicas(Map.of(1, 4L, 2, 4L));
+
+        cluster.start(4);
+        cluster.awaitBrokersKnown();
+        admin.drainBrokers(List.of(1), RUN);
+        admin.rebalance(RUN);
+        awaitReplicas(Map.of(2, 4L, 4, 4L));
+        assertRecords(8);
+    }
+
+    @Test
+    void shouldMoveACopyAwayFromATargetThatTurnsOutToBeFull() {
+        start(2);
+        admin.createTopic("t", 4, 1);
+        write(4, 8);
+        cluster.start(3, config -> config.reserveBytes(Long.MAX_VALUE / 2));
+        cluster.awaitBrokersKnown();
+
+        assertEquals(4, admin.setReplicationFactor("t", 2, RUN).completed());
+
+        awaitReplicas(Map.of(1, 4L, 2, 4L));
+        Cluster.await("the counter", () -> admin.brokerCounters(3).get("disk.low") == 1);
+        assertRecords(8);
+    }
+
+    @Test
+    void shouldReportTheProgressOfAThrottledCopy() {
+        start(2);
+        admin.createTopic(NewTopic.builder("t").assignment(List.of(List.of(1))).build());
+        write(1, 40);
+
+        assertRejected("timed out", () -> admin.setReplicationFactor("t", 2, STALLED));
+
+        Cluster.await("the first batch", () -> admin.brokerCounters(2).get("copy.offsets") > 0);
+        Cluster.await("the throttle", () -> admin.brokerCounters(1).get("throttle.wait.ms") > 30_000);
+    }
+
+    @Test
     void shouldStopWaitingWhenTheClientCloses() {
         start(2);
         admin.createTopic("t", 1, 1);

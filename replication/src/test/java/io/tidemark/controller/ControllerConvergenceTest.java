@@ -128,6 +128,9 @@ class ControllerConvergenceTest {
         public void publishOfflineReason(PartitionId id, String reason) {}
 
         @Override
+        public void growthStalled(int broker, int partitions, long pauseNs) {}
+
+        @Override
         public void askLogEnd(PartitionId id, Replica replica) {
             // No broker loses data in this test.
         }

@@ -39,6 +39,7 @@ final class RecordedControl implements ControllerDecisions {
     final List<String> offlineReasons = new ArrayList<>();
     /** The replicas whose log ends were requested. */
     final Set<Replica> asked = new LinkedHashSet<>();
+    final List<Integer> stalled = new ArrayList<>();
 
     @Override
     public void writePartition(PartitionId id, StateVersion expected, PartitionState state) {
@@ -73,6 +74,11 @@ final class RecordedControl implements ControllerDecisions {
     @Override
     public void publishOfflineReason(PartitionId id, String reason) {
         offlineReasons.add(reason);
+    }
+
+    @Override
+    public void growthStalled(int broker, int partitions, long pauseNs) {
+        stalled.add(broker);
     }
 
     @Override

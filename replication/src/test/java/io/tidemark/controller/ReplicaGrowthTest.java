@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.metadata.MetadataJson;
@@ -191,6 +192,49 @@ class ReplicaGrowthTest {
         catchUp();
 
         assertEquals(Set.of(1, 3), Set.copyOf(state(0).assignment()));
+    }
+
+    @Test
+    void shouldReplaceOrCancelAStepThatMakesNoProgressAndTryAgainLater() {
+        run(1);
+        create(1, -1);
+        run(1, 2);
+        run(1, 2, 3);
+        for (int offset = 1; offset < 10; offset++) {
+            pass(GrowthTargets.STALL_MAX_NS / 2);
+            core.onLogEnd(id(0), new Replica(2, 1), new LogEnd(0, offset));
+        }
+        assertTrue(out.asked.contains(new Replica(2, 1)));
+        assertEquals(List.of(), out.stalled);
+
+        pass(GrowthTargets.STALL_MAX_NS * 5 / 4);
+        assertEquals(List.of(2), out.stalled);
+        assertEquals(List.of(3), state(0).adding());
+        pass(GrowthTargets.STALL_MAX_NS * 5 / 4);
+        assertEquals(List.of(2, 3), out.stalled);
+        assertFalse(state(0).isReassigning());
+        assertEquals(List.of(1), state(0).assignment());
+
+        pass(GrowthTargets.STALL_MAX_NS);
+        assertEquals(List.of(2), state(0).adding());
+    }
+
+    @Test
+    void shouldWaitForAThrottledStep() {
+        run(1);
+        create(1, -1);
+        core.onThrottle(1);
+        run(1, 2);
+        pass(20 * GrowthTargets.STALL_MAX_NS);
+
+        assertEquals(List.of(), out.stalled);
+        assertEquals(List.of(2), state(0).adding());
+    }
+
+    private void pass(long ns) {
+        for (long endNs = nowNs + ns; nowNs < endNs; ) {
+            commit();
+        }
     }
 
     @Test

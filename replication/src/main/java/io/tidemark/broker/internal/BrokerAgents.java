@@ -331,6 +331,7 @@ public final class BrokerAgents {
     private Map<String, Long> count(AccessControl access) {
         Map<String, Long> counters = new TreeMap<>(LaneCounters.sum(laneCounters));
         coordination.addTo(counters);
+        counters.put("disk.low", store.isLowOnSpace() ? 1L : 0L);
         counters.put("requests.denied", access.denials());
         counters.put("log.bytes.scrubbed", store.scrubbedBytes());
         counters.merge("log.corruptions", maintenance.corruptOpens(), Long::sum);

@@ -72,7 +72,6 @@ public final class BrokerMetrics {
         snapshot.add(MetricName.BROKER_RUNNING, state.isRunning() ? 1 : 0);
         snapshot.add(MetricName.CONTROLLER_ACTIVE, state.isRunning() && image.controllerBroker() == brokerId ? 1 : 0);
         snapshot.add(MetricName.CONTROLLER_EPOCH, image.controllerEpoch());
-        snapshot.add(MetricName.DISK_LOW, agents.store().isLowOnSpace() ? 1 : 0);
         disk.addTo(snapshot);
         agents.memory().addTo(snapshot);
         List<EnsembleMember> ensemble = agents.ensemble().members();

@@ -187,6 +187,7 @@ final class ActiveController
             removal.expireTombstones(context.epochClock().time());
             count++;
         }
+        core.onThrottle(events.throttleRate());
         count += isStarted ? core.tick(now) : 0;
         if (!retries.isEmpty()) {
             List<Retry> due =
@@ -437,6 +438,11 @@ final class ActiveController
         } else {
             publisher.askLogEnd(id, replica.broker());
         }
+    }
+
+    @Override
+    public void growthStalled(int broker, int partitions, long pauseNs) {
+        events.growthStalled(broker, partitions, pauseNs);
     }
 
     @Override

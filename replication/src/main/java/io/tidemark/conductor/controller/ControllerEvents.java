@@ -25,6 +25,12 @@ public interface ControllerEvents {
     /** Returns the end of a local log; empty if it is not open or has failed. */
     Optional<LogEnd> logEnd(PartitionId id);
 
+    /** Returns the replication throttle of this broker in bytes per second. */
+    long throttleRate();
+
+    /** Reports that the replicas that were added to a broker make no progress, and how long it gets no others. */
+    void growthStalled(int broker, int partitions, long pauseNs);
+
     /** The connection with a broker broke or could not be made. */
     void linkLost(int broker, long incarnation);
 

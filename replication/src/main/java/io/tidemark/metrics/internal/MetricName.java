@@ -32,6 +32,8 @@ public enum MetricName {
     BROKER_SUSPICIONS(COUNTER, "Times that this broker began to suspect a silent broker"),
     LOG_TRUNCATIONS(COUNTER, "Log truncations"),
     LOG_BYTES_SCRUBBED(COUNTER, "Bytes of closed segments verified"),
+    COPY_OFFSETS(COUNTER, "Offsets by which replicas that are being added here have advanced, sampled every second"),
+    THROTTLE_WAIT_MS(GAUGE, "Time until the replication throttle allows more records, sampled every second"),
     LOG_CORRUPTIONS(COUNTER, "Times that a log was found corrupt, at most once each time it is opened"),
     COORDINATION_CONNECTED(GAUGE, "1 while the broker has a connected coordination session"),
     COORDINATION_READS(COUNTER, "Reads from the coordination service"),

@@ -176,6 +176,14 @@ final class ControllerNode implements ControllerEvents, BrokersWatch.Events {
     }
 
     @Override
+    public long throttleRate() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public void growthStalled(int broker, int partitions, long pauseNs) {}
+
+    @Override
     public void inboxRejected(Key key, String reason) {
         rejections.add(key.name() + ": " + reason);
     }

@@ -371,6 +371,14 @@ class FailureDetectorTest implements FailureDetector.Events {
         }
 
         @Override
+        public long throttleRate() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public void growthStalled(int broker, int partitions, long pauseNs) {}
+
+        @Override
         public void inboxRejected(Key key, String reason) {
             throw new AssertionError("not the controller: key=" + key);
         }

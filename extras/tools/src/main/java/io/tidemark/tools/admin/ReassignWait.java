@@ -5,6 +5,8 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.MoveTargets;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Terminal;
 import java.util.ArrayList;
@@ -25,6 +27,7 @@ final class ReassignWait {
 
     private final Terminal terminal;
     private final Admin admin;
+    private final MoveTargets targets;
     private final Map<Place, Integer> epochsBefore = new HashMap<>();
 
     private record Place(String topic, int partition) {}
@@ -41,6 +44,7 @@ final class ReassignWait {
         private final PartitionMove wanted;
         private Status status = Status.REQUESTED;
         private int leastEpoch;
+        private List<Integer> behind = List.of();
 
         private Move(PartitionMove wanted, int leastEpoch) {
             this.wanted = wanted;
@@ -56,6 +60,7 @@ final class ReassignWait {
                 return;
             }
             leastEpoch = partition.partitionEpoch();
+            behind = MoveTargets.behind(partition);
             Set<Integer> target = new HashSet<>(partition.assignment());
             target.addAll(partition.adding());
             partition.removing().forEach(target::remove);
@@ -73,6 +78,7 @@ final class ReassignWait {
     ReassignWait(Terminal terminal, Admin admin) {
         this.terminal = terminal;
         this.admin = admin;
+        targets = new MoveTargets(admin::brokerCounters);
         for (TopicDescription topic : ClusterReport.allTopics(admin)) {
             for (PartitionDescription partition : topic.partitions()) {
                 epochsBefore.put(new Place(topic.name(), partition.partition()), partition.partitionEpoch());
@@ -80,7 +86,10 @@ final class ReassignWait {
         }
     }
 
-    /** Returns whether every move that the controller accepted has completed before the timeout. */
+    /**
+     * Returns whether every move that the controller accepted has completed before the timeout. Ends earlier if
+     * all that remain need a broker that makes no progress.
+     */
     boolean await(List<PartitionMove> requested, List<PartitionOutcome> outcomes, double seconds) {
         long beganNs = Machine.nanoTime();
         List<Move> moves = accepted(requested, outcomes);
@@ -93,7 +102,10 @@ final class ReassignWait {
             if (terminal.isInteractive()) {
                 terminal.err().print("\r" + bar(moved, moves.size()));
             }
-            if (open == 0 || isOver) {
+            Map<Integer, String> stuck = targets.givenUp();
+            boolean canProceed = moves.stream()
+                    .anyMatch(move -> move.isOpen() && move.behind.stream().noneMatch(stuck::containsKey));
+            if (!canProceed || isOver) {
                 if (terminal.isInteractive()) {
                     terminal.err().println();
                 }
@@ -103,6 +115,12 @@ final class ReassignWait {
                                 .println("the reassignment was cancelled or replaced: topic=" + move.wanted.topic()
                                         + ", partition=" + move.wanted.partition() + ", target="
                                         + move.wanted.replicas()));
+                if (open > 0) {
+                    stuck.values()
+                            .forEach(reason -> terminal.err()
+                                    .println(reason + "; its reassignments remain until it recovers, or you"
+                                            + " choose another target or run 'topic reassign cancel'"));
+                }
                 terminal.out().println("moved=" + moved + " underWay=" + open);
                 return moved == moves.size();
             }
@@ -127,15 +145,21 @@ final class ReassignWait {
 
     private void observe(List<Move> moves) {
         Map<String, List<PartitionDescription>> topics = new HashMap<>();
+        Map<TopicPartition, PartitionDescription> copying = new HashMap<>();
         for (Move move : moves) {
             if (move.isOpen()) {
                 List<PartitionDescription> partitions = topics.computeIfAbsent(
                         move.wanted.topic(), topic -> admin.describeTopic(topic).partitions());
                 if (move.wanted.partition() < partitions.size()) {
-                    move.observe(partitions.get(move.wanted.partition()));
+                    PartitionDescription partition = partitions.get(move.wanted.partition());
+                    move.observe(partition);
+                    if (partition.leader() >= 0 && partition.offlineReason().isEmpty()) {
+                        copying.put(new TopicPartition(move.wanted.topic(), partition.partition()), partition);
+                    }
                 }
             }
         }
+        targets.observe(copying, Machine.nanoTime());
     }
 
     private static String bar(int done, int all) {

@@ -47,7 +47,7 @@ final class BalanceAdmin {
     }
 
     /** A broker that is only restarting must not lose all of its replicas. */
-    private List<PartitionMove> planRebalance(ClusterLayout layout) {
+    private List<PartitionMove> planRebalance(ClusterLayout layout, Set<Integer> closed) {
         final Set<Integer> drained = drained().keySet();
         final List<Integer> down = layout.down(layout.partitions()
                 .flatMap(partition -> partition.assignment().stream())
@@ -56,7 +56,7 @@ final class BalanceAdmin {
             throw new IllegalArgumentException("cannot rebalance while brokers with replicas are down: brokers=" + down
                     + "; start them, or drain them");
         }
-        return ReassignmentPlan.rebalance(layout.topics(), layout.eligible(drained));
+        return ReassignmentPlan.rebalance(layout.topics(), layout.eligible(drained), closed);
     }
 
     MoveProgress drain(List<Integer> brokers, MoveOptions options) {
@@ -66,7 +66,7 @@ final class BalanceAdmin {
         brokers.forEach(broker -> drainStep(broker, Action.CHECK));
         warnOfMembers(brokers);
         final MoveRun.Goal goal = new MoveRun.Goal(
-                layout -> planDrain(layout, brokers),
+                (layout, closed) -> planDrain(layout, closed, brokers),
                 (topic, partition) -> ReassignmentPlan.holders(partition).anyMatch(brokers::contains),
                 () -> requireNotCancelled(brokers),
                 List.of());
@@ -98,14 +98,14 @@ final class BalanceAdmin {
                         members.size()));
     }
 
-    private List<PartitionMove> planDrain(ClusterLayout layout, List<Integer> brokers) {
+    private List<PartitionMove> planDrain(ClusterLayout layout, Set<Integer> closed, List<Integer> brokers) {
         final Set<Integer> drained = new HashSet<>(drained().keySet());
         drained.addAll(brokers);
         if (layout.eligible(drained).isEmpty()) {
             throw new IllegalArgumentException("too few brokers: no running broker would remain, brokers=" + brokers
                     + "; start another one first");
         }
-        return ReassignmentPlan.drain(layout.topics(), layout.eligible(drained), brokers, drained);
+        return ReassignmentPlan.drain(layout.topics(), layout.eligible(drained), closed, brokers, drained);
     }
 
     /** Another run may have retired a broker, which is then not listed unless it is running. */
@@ -148,7 +148,7 @@ final class BalanceAdmin {
         }
         final TopicDescription before = requireMinIsrAtMost(name, factor);
         final MoveRun.Goal goal = new MoveRun.Goal(
-                layout -> planFactor(layout, before, factor),
+                (layout, closed) -> planFactor(layout, closed, before, factor),
                 (topic, partition) -> topic.name().equals(name),
                 () -> {},
                 List.of(name));
@@ -177,13 +177,14 @@ final class BalanceAdmin {
         }
     }
 
-    private List<PartitionMove> planFactor(ClusterLayout layout, TopicDescription before, int factor) {
+    private List<PartitionMove> planFactor(
+            ClusterLayout layout, Set<Integer> closed, TopicDescription before, int factor) {
         final TopicDescription topic = layout.topic(before.name());
         if (topic == null || !topic.topicId().equals(before.topicId())) {
             throw new UnknownTopicException("the topic was deleted: topic=" + before.name());
         }
         final Set<Integer> drained = drained().keySet();
-        return ReassignmentPlan.resize(topic, factor, layout.topics(), layout.eligible(drained), drained);
+        return ReassignmentPlan.resize(topic, factor, layout.topics(), layout.eligible(drained), closed, drained);
     }
 
     /** Nothing changes unless the first plan succeeds. */

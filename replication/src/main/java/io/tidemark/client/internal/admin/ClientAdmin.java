@@ -415,8 +415,12 @@ public final class ClientAdmin implements Admin {
 
     @Override
     public Map<String, Long> brokerCounters(int brokerId) {
+        return brokerCounters(brokerId, context.requestTimeoutNs());
+    }
+
+    Map<String, Long> brokerCounters(int brokerId, long timeoutNs) {
         return context.agent()
-                .ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()))
+                .ask(new DescribeBrokerCall(brokerId, context.metadata(), Deadlines.after(nowNs(), timeoutNs)))
                 .counters();
     }
 

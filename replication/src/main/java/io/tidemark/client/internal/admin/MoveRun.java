@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.admin;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
@@ -9,9 +10,11 @@ import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,16 +24,20 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Carries out plans until nothing is left to move, and then elects the preferred leaders. All lasting state is in the
  * partition states, so another run continues an interrupted one. Runs on the caller's thread.
  */
 final class MoveRun {
+    private static final Logger LOG = LoggerFactory.getLogger(Admin.class);
+
     /** Bounds the size of a request, the concurrent copies, and the work that a cancellation discards. */
     private static final int IN_FLIGHT_MAX = 200;
 
@@ -40,19 +47,22 @@ final class MoveRun {
     /** Long enough for a broker to restart. */
     private static final long BLOCKED_MAX_NS = TimeUnit.SECONDS.toNanos(30);
 
+    /** A broker that does not reply must not hold up the moves to the others. */
+    private static final long PROBE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+
     private static final long PAUSE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
      * What a run has to achieve.
      *
-     * @param plan returns the moves that are still needed
+     * @param plan returns the moves that are still needed, given the brokers that cannot take new replicas
      * @param covers selects the partitions whose reassignments the run awaits, whoever started them
      * @param check throws if the run must end
      * @param topics those whose preferred leaders are elected; empty for all
      */
     record Goal(
-            Function<ClusterLayout, List<PartitionMove>> plan,
+            BiFunction<ClusterLayout, Set<Integer>, List<PartitionMove>> plan,
             BiPredicate<TopicDescription, PartitionDescription> covers,
             Runnable check,
             List<String> topics) {}
@@ -79,6 +89,10 @@ final class MoveRun {
     private final Map<TopicPartition, Step> queued = new LinkedHashMap<>();
     private final Map<TopicPartition, Step> started = new LinkedHashMap<>();
     private final Set<Integer> waitingFor = new TreeSet<>();
+    private final MoveTargets targets;
+    /** The brokers that cannot take new replicas, with the reasons. */
+    private Map<Integer, String> givenUp = Map.of();
+
     private Set<Integer> plannedBrokers = Set.of();
     private @Nullable MoveProgress reported;
     private int copies;
@@ -92,13 +106,17 @@ final class MoveRun {
         this.admin = admin;
         this.goal = goal;
         this.options = options;
+        targets = new MoveTargets(broker -> admin.brokerCounters(broker, PROBE_TIMEOUT_NS));
         startNs = admin.nowNs();
         unblockedNs = startNs;
     }
 
     /** Makes the first plan, and changes nothing. */
     MoveProgress plan() {
-        plan(admin.layout());
+        final ClusterLayout layout = admin.layout();
+        targets.excludeFull(layout.running());
+        updateGivenUp();
+        plan(layout);
         return progress();
     }
 
@@ -132,32 +150,110 @@ final class MoveRun {
         started.values().removeIf(step -> hasEnded(step, layout));
         queued.values().removeIf(step -> isOutdated(step, layout));
         final Set<TopicPartition> active = new HashSet<>(started.keySet());
-        final int copying = survey(layout, active);
+        final Map<TopicPartition, PartitionDescription> copying = survey(layout, active);
+        targets.observe(copying, admin.nowNs());
         final boolean isIdle = active.isEmpty() && queued.isEmpty();
-        if (isIdle || !layout.running().equals(plannedBrokers)) {
+        if (updateGivenUp() || isIdle || !layout.running().equals(plannedBrokers)) {
+            targets.excludeFull(layout.running().stream()
+                    .filter(broker -> !plannedBrokers.contains(broker))
+                    .toList());
+            updateGivenUp();
             replan(layout, isIdle);
         }
-        if (startNext(layout, IN_FLIGHT_MAX - Math.max(copying, started.size())) || copying > 0) {
+        if (startNext(layout, IN_FLIGHT_MAX - Math.max(copying.size(), started.size())) || !copying.isEmpty()) {
             unblockedNs = admin.nowNs();
         }
+        cancelStuck(layout, active);
         report();
+        if (active.isEmpty() && started.isEmpty() && hasOnlyUnusableMoves(layout)) {
+            throw incomplete(ErrorCode.REPLICAS_NOT_READY, obstacle);
+        }
         return isIdle && queued.isEmpty() && started.isEmpty() && electLeaders(layout);
     }
 
-    /** Adds the covered reassignments to {@code active}, and returns how many of all active ones can proceed. */
-    private int survey(ClusterLayout layout, Set<TopicPartition> active) {
-        int copying = 0;
+    /** Adds the covered reassignments to {@code active}, and returns all active ones that can proceed. */
+    private Map<TopicPartition, PartitionDescription> survey(ClusterLayout layout, Set<TopicPartition> active) {
+        final Map<TopicPartition, PartitionDescription> copying = new HashMap<>();
         for (TopicDescription topic : layout.topics()) {
             for (PartitionDescription partition : topic.partitions()) {
                 final TopicPartition name = new TopicPartition(topic.name(), partition.partition());
                 if (partition.isReassigning()
                         && (active.contains(name) || goal.covers().test(topic, partition))) {
                     active.add(name);
-                    copying += isBlocked(name, partition, ReassignmentPlan.target(partition), layout) ? 0 : 1;
+                    if (!isBlocked(name, partition, ReassignmentPlan.target(partition), layout)) {
+                        copying.put(name, partition);
+                    }
                 }
             }
         }
         return copying;
+    }
+
+    /** Waiting would not help such a run, because a broker that was given up stays so. */
+    private boolean hasOnlyUnusableMoves(ClusterLayout layout) {
+        return !queued.isEmpty()
+                && layout.down(layout.partitions().flatMap(ReassignmentPlan::holders))
+                        .isEmpty()
+                && queued.values().stream()
+                        .allMatch(step -> unusable(step.basis(), step.move().replicas()) != null);
+    }
+
+    /** Returns whether another broker was given up. */
+    private boolean updateGivenUp() {
+        final Map<Integer, String> before = givenUp;
+        givenUp = targets.givenUp();
+        givenUp.forEach((broker, reason) -> {
+            if (!before.containsKey(broker)) {
+                LOG.warn("choosing other brokers where possible: {}", reason);
+            }
+        });
+        return givenUp.size() > before.size();
+    }
+
+    /**
+     * Cancels the reassignments to a broker that was given up, unless they are about to get another target, so that
+     * partial copies do not fill its disk. One that has gained an in-sync replica stays.
+     */
+    private void cancelStuck(ClusterLayout layout, Set<TopicPartition> active) {
+        final List<AdminCommand.Target> stuck = new ArrayList<>();
+        for (TopicPartition name : active) {
+            final TopicDescription topic = layout.topic(name.topic());
+            final PartitionDescription partition =
+                    topic == null || name.partition() >= topic.partitions().size()
+                            ? null
+                            : topic.partitions().get(name.partition());
+            final Step step = started.containsKey(name) ? started.get(name) : queued.get(name);
+            if (partition != null
+                    && MoveTargets.behind(partition).equals(partition.adding())
+                    && unusable(partition, partition.adding()) != null
+                    && (step == null || unusable(partition, step.move().replicas()) != null)) {
+                stuck.add(new AdminCommand.Target(name.topic(), name.partition(), List.of()));
+            }
+        }
+        if (!stuck.isEmpty()) {
+            for (PartitionOutcome outcome : admin.cancel(stuck.subList(0, Math.min(stuck.size(), IN_FLIGHT_MAX)))) {
+                if (outcome.isMet()) {
+                    forget(new TopicPartition(outcome.topic(), outcome.partition()));
+                }
+            }
+        }
+    }
+
+    /** A cancelled move does not count as completed. The next plan has it again. */
+    private void forget(TopicPartition name) {
+        final Step step = started.containsKey(name) ? started.remove(name) : queued.remove(name);
+        if (step != null) {
+            planned.remove(name);
+            copies -= copiesOf(step);
+        }
+    }
+
+    /** Returns a broker of the target that was given up and would have to copy the partition, or null. */
+    private @Nullable Integer unusable(PartitionDescription partition, List<Integer> target) {
+        return target.stream()
+                .filter(broker -> givenUp.containsKey(broker) && !ReassignmentPlan.hasCopy(partition, broker))
+                .findFirst()
+                .orElse(null);
     }
 
     /** A broker that is down may return, so the old plan stays if the others are too few for a new one. */
@@ -174,7 +270,7 @@ final class MoveRun {
     }
 
     private void plan(ClusterLayout layout) {
-        final List<PartitionMove> moves = goal.plan().apply(layout);
+        final List<PartitionMove> moves = goal.plan().apply(layout, givenUp.keySet());
         if (!moves.isEmpty() && ++plans > PLANS_MAX) {
             throw incomplete(ErrorCode.INVALID_REQUEST, "other changes keep undoing the reassignments: plans=" + plans);
         }
@@ -227,14 +323,27 @@ final class MoveRun {
         final boolean isOffline = layout.isOffline(partition);
         final List<Integer> down = layout.down(isOffline ? ReassignmentPlan.holders(partition) : target.stream());
         waitingFor.addAll(down);
+        final Integer unusable = unusable(partition, target);
         if (isOffline) {
-            obstacle = "a partition has no leader to copy from: partition=" + name + ", downBrokers=" + down
-                    + "; start a broker that has its records, or delete the topic";
+            obstacle = "a partition has no leader to copy from: partition=" + name + "; " + whyOffline(partition, down);
+        } else if (unusable != null) {
+            waitingFor.add(unusable);
+            obstacle = "no other broker can take a replica: partition=" + name + "; " + givenUp.get(unusable);
         } else if (!down.isEmpty()) {
             obstacle = "a reassignment needs brokers that are down: partition=" + name + ", downBrokers=" + down
                     + "; start them, or drain them too";
         }
-        return isOffline || !down.isEmpty();
+        return isOffline || unusable != null || !down.isEmpty();
+    }
+
+    /** A broker of an earlier release gives no reason. */
+    private static String whyOffline(PartitionDescription partition, List<Integer> down) {
+        if (!partition.offlineReason().isEmpty()) {
+            return partition.offlineReason();
+        }
+        return down.isEmpty()
+                ? "all of its brokers run, so it may need an unclean election; see the controller's log"
+                : "start one of brokers " + down + " that has its records, or delete the topic";
     }
 
     /** Skips blocked moves: an empty replica of an offline partition could win an unclean election. */

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * Plans reassignments with {@link Spread}: first the replicas, then the preferred leaders. A partition that is being
- * reassigned counts as being on its target. Deterministic.
+ * reassigned counts as being on its target. A closed broker keeps its replicas, but gets a new one only if the partition
+ * would otherwise lack a replica or a rack. Deterministic.
  */
 final class ReassignmentPlan {
     /** The brokers that may get replicas. */
@@ -29,6 +30,7 @@ final class ReassignmentPlan {
     private final Map<Integer, Integer> indexes = new HashMap<>();
     private final int[] racks;
     private final BitSet all = new BitSet();
+    private final Set<Integer> closed;
     private final List<Row> rows = new ArrayList<>();
 
     private record Row(TopicDescription topic, int topicIndex, PartitionDescription partition, List<Integer> target) {}
@@ -42,7 +44,8 @@ final class ReassignmentPlan {
      */
     private record Need(int size, List<Integer> fixed, List<Integer> held, boolean mayCopy) {}
 
-    private ReassignmentPlan(List<TopicDescription> topics, List<BrokerDescription> brokers) {
+    private ReassignmentPlan(List<TopicDescription> topics, List<BrokerDescription> brokers, Set<Integer> closed) {
+        this.closed = closed;
         ids = brokers.stream().map(BrokerDescription::id).toList();
         ids.forEach(id -> indexes.put(id, indexes.size()));
         all.set(0, ids.size());
@@ -71,6 +74,10 @@ final class ReassignmentPlan {
         return Stream.concat(partition.assignment().stream(), partition.adding().stream());
     }
 
+    static boolean hasCopy(PartitionDescription partition, int broker) {
+        return partition.assignment().contains(broker) || partition.isr().contains(broker);
+    }
+
     /**
      * Plans for exactly the wanted brokers. If that only removes brokers, only their replicas move.
      *
@@ -87,7 +94,8 @@ final class ReassignmentPlan {
         }
         final ReassignmentPlan plan = new ReassignmentPlan(
                 topics,
-                live.stream().filter(broker -> wanted.contains(broker.id())).toList());
+                live.stream().filter(broker -> wanted.contains(broker.id())).toList(),
+                Set.of());
         final Set<Integer> used =
                 plan.rows.stream().flatMap(row -> row.target().stream()).collect(Collectors.toSet());
         final boolean onlyRemoves = used.containsAll(wanted) && !wanted.containsAll(used);
@@ -98,8 +106,9 @@ final class ReassignmentPlan {
     }
 
     /** Spreads all replicas and preferred leaders over the brokers. */
-    static List<PartitionMove> rebalance(List<TopicDescription> topics, List<BrokerDescription> brokers) {
-        final ReassignmentPlan plan = new ReassignmentPlan(topics, brokers);
+    static List<PartitionMove> rebalance(
+            List<TopicDescription> topics, List<BrokerDescription> brokers, Set<Integer> closed) {
+        final ReassignmentPlan plan = new ReassignmentPlan(topics, brokers, closed);
         return plan.plan(row -> new Need(plan.grownSize(row), List.of(), row.target(), true), true);
     }
 
@@ -107,9 +116,10 @@ final class ReassignmentPlan {
     static List<PartitionMove> drain(
             List<TopicDescription> topics,
             List<BrokerDescription> brokers,
+            Set<Integer> closed,
             Collection<Integer> emptied,
             Set<Integer> drained) {
-        final ReassignmentPlan plan = new ReassignmentPlan(topics, brokers);
+        final ReassignmentPlan plan = new ReassignmentPlan(topics, brokers, closed);
         return plan.plan(
                 row -> holders(row.partition()).anyMatch(emptied::contains)
                         ? new Need(plan.grownSize(row), plan.remaining(row, drained), row.target(), true)
@@ -123,6 +133,7 @@ final class ReassignmentPlan {
             int factor,
             List<TopicDescription> topics,
             List<BrokerDescription> brokers,
+            Set<Integer> closed,
             Set<Integer> drained) {
         final Map<Integer, Long> loads = topics.stream()
                 .flatMap(other -> other.partitions().stream())
@@ -132,7 +143,8 @@ final class ReassignmentPlan {
                 List.of(topic),
                 brokers.stream()
                         .sorted(Comparator.comparing(broker -> loads.getOrDefault(broker.id(), 0L)))
-                        .toList());
+                        .toList(),
+                closed);
         return plan.plan(row -> plan.resized(row, factor, drained), false);
     }
 
@@ -157,15 +169,16 @@ final class ReassignmentPlan {
 
     /** An operator's reassignment ends the growth of a partition, so it must include the replicas still to come. */
     private int grownSize(Row row) {
-        return Math.max(row.target().size(), row.topic().isGrowing() ? Math.min(GrowthScope.REPLICAS, ids.size()) : 0);
+        return Math.max(row.target().size(), row.topic().isGrowing() ? Math.min(GrowthScope.REPLICAS, open(row).cardinality()) : 0);
     }
 
-    /** Leaves out drained brokers, and those that went down while they were being added. */
+    /** Leaves out drained brokers, and those that went down or were closed while they were being added. */
     private List<Integer> remaining(Row row, Set<Integer> drained) {
         return row.target().stream()
                 .filter(broker -> !drained.contains(broker))
                 .filter(broker -> indexes.containsKey(broker)
                         || row.partition().assignment().contains(broker))
+                .filter(broker -> !closed.contains(broker) || hasCopy(row.partition(), broker))
                 .toList();
     }
 
@@ -219,7 +232,15 @@ final class ReassignmentPlan {
                         + " running brokers that are not drained, or choose a lower replication factor for the topic");
             }
             final BitSet held = bits(need.held());
-            items.add(new Spread.Item(rows.get(i).topicIndex(), count, held, fixed, need.mayCopy() ? all : held));
+            BitSet allowed = held;
+            if (need.mayCopy()) {
+                allowed = open(rows.get(i));
+                held.and(allowed);
+                final boolean losesRack = held.cardinality() < count
+                        && rackCount(allowed) < Math.min(count, rackCount(all));
+                allowed = losesRack || allowed.cardinality() < count ? all : allowed;
+            }
+            items.add(new Spread.Item(rows.get(i).topicIndex(), count, held, fixed, allowed));
         }
         final List<BitSet> chosen = Spread.choose(racks, items);
         final List<List<Integer>> replicas = new ArrayList<>();
@@ -231,6 +252,19 @@ final class ReassignmentPlan {
                     .toList());
         }
         return replicas;
+    }
+
+    /** Returns the brokers that have the partition or can copy it. */
+    private BitSet open(Row row) {
+        final BitSet open = (BitSet) all.clone();
+        open.andNot(bits(closed.stream()
+                .filter(broker -> !hasCopy(row.partition(), broker))
+                .toList()));
+        return open;
+    }
+
+    private long rackCount(BitSet brokers) {
+        return brokers.stream().map(broker -> racks[broker]).distinct().count();
     }
 
     private BitSet bits(List<Integer> brokers) {

@@ -45,16 +45,16 @@ class ReassignmentPlanTest {
             }
             String where = "run=" + run + ", before=" + before + ", brokers=" + brokers;
             List<TopicDescription> topics = List.of(topic("t", before));
-            List<List<Integer>> after = applied("t", before, ReassignmentPlan.rebalance(topics, brokers));
+            List<List<Integer>> after = applied("t", before, ReassignmentPlan.rebalance(topics, brokers, Set.of()));
             assertOptimal(before, after, brokers, false, where);
-            assertEquals(List.of(), ReassignmentPlan.rebalance(List.of(topic("t", after)), brokers), where);
+            assertEquals(List.of(), ReassignmentPlan.rebalance(List.of(topic("t", after)), brokers, Set.of()), where);
             List<List<List<Integer>>> leaders = after.stream()
                     .map(replicas -> replicas.stream().map(List::of).toList())
                     .toList();
             assertEquals(search(leaders, new ArrayList<>(), after), score(leadersOf(after), after), where);
 
             Set<Integer> gone = Set.of(brokers.size());
-            after = applied("t", before, ReassignmentPlan.drain(topics, brokers, gone, gone));
+            after = applied("t", before, ReassignmentPlan.drain(topics, brokers, Set.of(), gone, gone));
             assertOptimal(before, after, brokers, true, where);
         }
     }
@@ -64,7 +64,7 @@ class ReassignmentPlanTest {
         List<List<Integer>> before = roundRobin(1000, 6);
         List<TopicDescription> topics =
                 ids(10).stream().map(i -> topic("t" + i, before)).toList();
-        List<PartitionMove> moves = ReassignmentPlan.rebalance(topics, brokers(12, id -> "r" + id % 3));
+        List<PartitionMove> moves = ReassignmentPlan.rebalance(topics, brokers(12, id -> "r" + id % 3), Set.of());
         List<List<Integer>> all = new ArrayList<>();
         long copies = 0;
         for (TopicDescription topic : topics) {
@@ -94,7 +94,7 @@ class ReassignmentPlanTest {
                 "t", new UUID(0, 1), List.of(partition(0, List.of(0, 1, 2), List.of(2), List.of(), List.of())));
         assertEquals(
                 List.of(new PartitionMove("t", 0, List.of(2))),
-                ReassignmentPlan.resize(topic, 1, List.of(topic), brokers(3, id -> ""), Set.of()));
+                ReassignmentPlan.resize(topic, 1, List.of(topic), brokers(3, id -> ""), Set.of(), Set.of()));
     }
 
     @Test
@@ -102,8 +102,30 @@ class ReassignmentPlanTest {
         List<TopicDescription> topics = List.of(new TopicDescription(
                 "t", new UUID(0, 1), List.of(partition(0, List.of(0, 7), List.of(0, 7), List.of(8), List.of(7)))));
         List<PartitionMove> expected = List.of(new PartitionMove("t", 0, List.of(0, 1)));
-        assertEquals(expected, ReassignmentPlan.drain(topics, brokers(2, id -> ""), Set.of(7), Set.of(7)));
-        assertEquals(expected, ReassignmentPlan.drain(topics, brokers(2, id -> ""), Set.of(8), Set.of(7, 8)));
+        assertEquals(expected, ReassignmentPlan.drain(topics, brokers(2, id -> ""), Set.of(), Set.of(7), Set.of(7)));
+        assertEquals(expected, ReassignmentPlan.drain(topics, brokers(2, id -> ""), Set.of(), Set.of(8), Set.of(7, 8)));
+    }
+
+    @Test
+    void shouldKeepTheReplicasOfAClosedBrokerAndAddOnlyThoseThatHaveNoOtherPlace() {
+        List<TopicDescription> topics = List.of(topic("t", List.of(List.of(0, 1), List.of(0, 7), List.of(0, 7))));
+        Set<Integer> gone = Set.of(7);
+        assertEquals(
+                List.of(Set.of(0, 1), Set.of(0, 1)),
+                targets(ReassignmentPlan.drain(topics, brokers(3, id -> ""), Set.of(2), gone, gone)));
+        assertEquals(
+                List.of(Set.of(0, 1), Set.of(0, 1)),
+                targets(ReassignmentPlan.drain(topics, brokers(2, id -> ""), Set.of(1), gone, gone)));
+        assertEquals(
+                List.of(Set.of(0, 2), Set.of(0, 2)),
+                targets(ReassignmentPlan.drain(topics, brokers(3, id -> "r" + id / 2), Set.of(2), gone, gone)));
+
+        List<TopicDescription> even = List.of(topic("t", List.of(List.of(0), List.of(0), List.of(1), List.of(1))));
+        assertEquals(List.of(), ReassignmentPlan.rebalance(even, brokers(3, id -> ""), Set.of(1, 2)));
+    }
+
+    private static List<Set<Integer>> targets(List<PartitionMove> moves) {
+        return moves.stream().map(move -> Set.copyOf(move.replicas())).toList();
     }
 
     @Test
@@ -111,7 +133,8 @@ class ReassignmentPlanTest {
         TopicDescription topic = topic("t", List.of(List.of(0), List.of(0)));
         List<PartitionMove> moves = ReassignmentPlan.rebalance(
                 List.of(new TopicDescription("t", topic.topicId(), topic.partitions(), Map.of(), true)),
-                brokers(4, id -> ""));
+                brokers(4, id -> ""),
+                Set.of());
         assertEquals(
                 List.of(3, 3),
                 moves.stream().map(move -> move.replicas().size()).toList());
