@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.local.LocalStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -379,6 +381,32 @@ class ClusterCommandsTest {
         assertEquals(
                 List.of("partitions=0 changed=0 refused=0"),
                 on("topic", "reassign", "cancel").outLines());
+    }
+
+    @Test
+    void shouldStopWaitingForAReassignmentToAFullDisk() {
+        LocalStore store = LocalStore.create();
+        for (int id = 1; id <= 2; id++) {
+            BrokerConfig config = BrokerConfig.builder()
+                    .brokerId(id)
+                    .dataDirectory(root.resolve("pair-" + id))
+                    .coordination("local:memory")
+                    .reserveBytes(id == 1 ? 0 : Long.MAX_VALUE / 2)
+                    .build();
+            brokers.add(0, Broker.start(config, store.connect(CoordinationConfig.defaults())));
+            if (id == 1) {
+                address = brokers.get(0).address();
+                brokers.get(0).client().admin().createTopic("orders", 1, 1);
+                withInput("a\n", "produce", "--topic", "orders");
+            }
+        }
+        address = brokers.get(0).address();
+
+        CommandRun run =
+                on("topic", "reassign", "start", "orders", "--partition", "0", "--replicas", "2", "--wait", "1h");
+
+        assertEquals(1, run.exitCode(), run.describe());
+        assertTrue(run.err().contains("broker 2 cannot take new replicas, because its disk is full"), run.describe());
     }
 
     @Test
