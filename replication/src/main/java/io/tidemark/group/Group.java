@@ -54,6 +54,7 @@ final class Group {
     final String id;
     final GroupOffsets offsets = new GroupOffsets();
     final IdleTime idle = new IdleTime();
+    final Probation probation = new Probation();
     GroupRoom.Charge charge = GroupRoom.Charge.NONE;
 
     private final GroupLog log;

@@ -6,6 +6,7 @@ import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import java.nio.BufferUnderflowException;
 import java.util.AbstractList;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,9 +15,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All times are monotonic. Stored timestamps are ignored, because a clock that jumped or belongs to another broker
  * would make fresh offsets look old. The retention period therefore starts again with each coordinator. A group is
- * removed to make room only after the coordinators together have seen it idle for {@link IdleTime#ABANDONED_MS}.
+ * removed to make room only after the coordinators together have seen it idle for {@link IdleTime#ABANDONED_MS},
+ * or for a shorter time if it is on {@link Probation}.
  */
 public final class GroupCoordinator {
     /** Limits how often the groups are scanned for expired sessions. */
@@ -36,7 +40,9 @@ public final class GroupCoordinator {
 
     private static final long CLEANUP_INTERVAL_MS = 600_000;
 
-    /** Abandoned groups are removed in steps of this fraction of the coordinator's memory. */
+    private static final long SEARCH_INTERVAL_MS = 60_000;
+
+    /** Unused groups are removed in steps of this fraction of the coordinator's memory. */
     private static final int REMOVAL_STEPS = 32;
 
     private static final int ENTRIES_HELD_MAX = 1024;
@@ -54,10 +60,11 @@ public final class GroupCoordinator {
     private long memberIds;
     private long scanAtMs = Long.MAX_VALUE;
     private long cleanupAtMs = Long.MAX_VALUE;
-    /** Saves the search for abandoned groups while there can be none. */
-    private long abandonedAtMs = Long.MIN_VALUE;
+    /** Limits fruitless searches for unused groups: for the sake of other groups, and of floods. */
+    private final long[] searchAtMs = {Long.MIN_VALUE, Long.MIN_VALUE};
 
     private long rejectionsAtCleanup;
+    private long floodRejectionsAtCleanup;
 
     /** The function returns the number of a topic's partitions, or 0 if the topic is unknown. */
     public GroupCoordinator(
@@ -72,14 +79,15 @@ public final class GroupCoordinator {
         this.events = events;
         this.partitionCounts = partitionCounts;
         room = new GroupRoom(settings.memory(), events);
-        rejectionsAtCleanup = settings.memory().rejections();
+        rejectionsAtCleanup = settings.memory().otherRejections();
+        floodRejectionsAtCleanup = settings.memory().floodRejections();
     }
 
     /** Applies a stored record before {@link #start}. Returns false if it is malformed or of an unknown type. */
     public boolean replay(GroupLog.Entry entry) {
         Group group;
         try {
-            group = GroupRecords.apply(entry, this::group);
+            group = apply(entry, this::group);
         } catch (BufferUnderflowException malformed) {
             return false;
         }
@@ -88,6 +96,14 @@ public final class GroupCoordinator {
         }
         charge(group, true);
         return true;
+    }
+
+    private static @Nullable Group apply(GroupLog.Entry entry, Function<String, Group> byId) {
+        return GroupRecords.apply(entry, id -> {
+            Group group = byId.apply(id);
+            group.probation.onRecord(entry, group.offsets.isEmpty());
+            return group;
+        });
     }
 
     /** Gives the stored members a full session in which to find this coordinator. */
@@ -120,6 +136,9 @@ public final class GroupCoordinator {
             return;
         }
         Group group = group(request.group());
+        if (group.charge.bytes() == 0) {
+            group.probation.onCreated(room.isCrowded(), nowMs);
+        }
         boolean hadMembers = group.hasMembers();
         GroupReply full = makeRoom(group, request, nowMs);
         if (full != null) {
@@ -133,6 +152,9 @@ public final class GroupCoordinator {
         }
         if (hadMembers || group.hasMembers() || request instanceof GroupRequest.Commit) {
             group.idle.onActive(nowMs);
+            if (group.probation.isEndDue(nowMs)) {
+                establish(group);
+            }
         }
         if (!(hadMembers && request instanceof GroupRequest.Heartbeat)) {
             onChanged(group);
@@ -173,8 +195,23 @@ public final class GroupCoordinator {
         if (allowed.code() != ErrorCode.NONE) {
             return allowed;
         }
-        List<GroupOffset> offsets = commit.offsets();
-        return write(group, entries(offsets.size(), i -> GroupRecords.offset(group.id, offsets.get(i))));
+        return writeOffsets(group, commit.offsets(), group.probation.isRunning());
+    }
+
+    /** Stores the offsets again without the mark. If that fails, the group's next request repeats it. */
+    private void establish(Group group) {
+        if (group.offsets.isEmpty()) {
+            group.probation.end();
+        } else {
+            writeOffsets(group, group.offsets.all(), false);
+        }
+    }
+
+    private GroupReply writeOffsets(Group group, List<GroupOffset> offsets, boolean isProvisional) {
+        return write(group, entries(offsets.size(), i -> {
+            GroupLog.Entry entry = GroupRecords.offset(group.id, offsets.get(i));
+            return isProvisional ? Probation.marked(entry) : entry;
+        }));
     }
 
     private GroupReply delete(Group group) {
@@ -220,7 +257,7 @@ public final class GroupCoordinator {
     /** Applies what was appended in the same way as a later coordinator will. */
     private GroupReply write(Group group, List<GroupLog.Entry> entries) {
         GroupLog.Result result = log.append(entries);
-        entries.subList(0, result.appended()).forEach(entry -> GroupRecords.apply(entry, id -> group));
+        entries.subList(0, result.appended()).forEach(entry -> apply(entry, id -> group));
         return result.reply();
     }
 
@@ -251,11 +288,13 @@ public final class GroupCoordinator {
         scanAtMs = Math.max(scanAtMs, nowMs + SCAN_INTERVAL_MS);
         if (nowMs >= cleanupAtMs) {
             List.copyOf(groups.values()).forEach(group -> cleanUp(group, nowMs, topicExists));
-            // The coordinator that lacked room may have had no abandoned group of its own.
-            long rejections = settings.memory().rejections();
-            if (rejections != rejectionsAtCleanup) {
+            // The coordinator that lacked room may have had no unused group of its own.
+            long rejections = settings.memory().otherRejections();
+            long floodRejections = settings.memory().floodRejections();
+            if (rejections != rejectionsAtCleanup || floodRejections != floodRejectionsAtCleanup) {
+                removeUnused("", rejections == rejectionsAtCleanup, nowMs);
                 rejectionsAtCleanup = rejections;
-                removeAbandoned("", nowMs);
+                floodRejectionsAtCleanup = floodRejections;
             }
             storeIdleTimes(nowMs);
             scheduleCleanup(nowMs);
@@ -304,34 +343,34 @@ public final class GroupCoordinator {
         cleanupAtMs = nowMs + Math.min(CLEANUP_INTERVAL_MS, settings.retentionMs());
     }
 
-    /** Returns the rejection of a request for which there is no room even without the abandoned groups, or null. */
+    /** Returns the rejection of a request for which there is no room even without the unused groups, or null. */
     private @Nullable GroupReply makeRoom(Group group, GroupRequest request, long nowMs) {
         GroupReply rejection = room.check(group, request);
-        if (rejection != null && rejection.isCoordinatorFull() && removeAbandoned(group.id, nowMs)) {
+        if (rejection == null || !rejection.isCoordinatorFull()) {
+            return rejection;
+        }
+        boolean isFlood = room.patterns.isFlood(group.id);
+        while (rejection != null && rejection.isCoordinatorFull() && removeUnused(group.id, isFlood, nowMs)) {
             rejection = room.check(group, request);
         }
         if (rejection != null && rejection.isCoordinatorFull()) {
-            settings.memory().onRejected();
+            settings.memory().onRejected(isFlood);
             events.onRejected(rejection.message());
         }
         return rejection;
     }
 
-    /** Removes a few of the groups that have been idle for longest, and returns whether that freed memory. */
-    private boolean removeAbandoned(String exceptId, long nowMs) {
-        if (nowMs < abandonedAtMs) {
+    /** Removes a few unused groups for the sake of another, and returns whether that freed memory. */
+    private boolean removeUnused(String forId, boolean isForFlood, long nowMs) {
+        int kind = isForFlood ? 1 : 0;
+        if (nowMs < searchAtMs[kind]) {
             return false;
         }
-        abandonedAtMs = nowMs + CLEANUP_INTERVAL_MS;
+        searchAtMs[kind] = nowMs + SEARCH_INTERVAL_MS;
         long bytesBefore = room.bytes();
-        List<Group> abandoned = groups.values().stream()
-                .filter(group -> isIdle(group) && group.idle.totalMs(nowMs) >= IdleTime.ABANDONED_MS)
-                .filter(group -> !group.id.equals(exceptId))
-                .sorted(Comparator.comparingLong(group -> -group.idle.totalMs(nowMs)))
-                .toList();
-        for (Group group : abandoned) {
+        for (Group group : unused(forId, isForFlood, nowMs)) {
             if (bytesBefore - room.bytes() > bytesBefore / REMOVAL_STEPS) {
-                abandonedAtMs = nowMs;
+                searchAtMs[kind] = nowMs;
                 break;
             }
             if (!remove(group, nowMs, true)) {
@@ -339,6 +378,38 @@ public final class GroupCoordinator {
             }
         }
         return room.bytes() < bytesBefore;
+    }
+
+    /**
+     * Returns the groups that may be removed: first those of floods, and of each kind first the longest idle. A flood
+     * displaces only the provisional groups of floods, and the abandoned groups of its own pattern.
+     */
+    private List<Group> unused(String forId, boolean isForFlood, long nowMs) {
+        Map<String, List<Group>> byPattern =
+                groups.values().stream().collect(Collectors.groupingBy(group -> IdPatterns.of(group.id)));
+        String ownPattern = IdPatterns.of(forId);
+        List<Group> ofFloods = new ArrayList<>();
+        List<Group> others = new ArrayList<>();
+        byPattern.forEach((pattern, similar) -> {
+            boolean isFlood = room.patterns.isFlood(similar.size());
+            long provisionalMs = isFlood ? Probation.FLOOD_IDLE_MS : Probation.OTHER_IDLE_MS;
+            for (Group group : similar) {
+                boolean isProvisional = group.probation.isRunning();
+                if (isIdle(group)
+                        && !group.id.equals(forId)
+                        && group.idle.totalMs(nowMs) >= (isProvisional ? provisionalMs : IdleTime.ABANDONED_MS)
+                        && (!isForFlood || (isFlood && (isProvisional || pattern.equals(ownPattern))))) {
+                    (isFlood ? ofFloods : others).add(group);
+                }
+            }
+        });
+        Comparator<Group> order = Comparator.<Group, Boolean>comparing(group -> !group.probation.isRunning())
+                .thenComparingLong(group -> -group.idle.totalMs(nowMs))
+                .thenComparing(group -> group.id);
+        ofFloods.sort(order);
+        others.sort(order);
+        ofFloods.addAll(others);
+        return ofFloods;
     }
 
     /** The leader epoch makes the id unique among all coordinators that the group has had. */

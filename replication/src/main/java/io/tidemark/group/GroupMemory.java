@@ -2,7 +2,7 @@ package io.tidemark.group;
 
 /**
  * The account of {@code group.memory.bytes}, which all coordinators of a broker share. New groups may fill three
- * quarters of it, and the rest is kept for the groups that exist. Thread-safe.
+ * quarters of it, or a little more, and the rest is kept for the groups that exist. Thread-safe.
  */
 public final class GroupMemory {
     private final long limitBytes;
@@ -11,6 +11,7 @@ public final class GroupMemory {
     private long loadedBytes;
 
     private long rejections;
+    private long floodRejections;
     private long removals;
 
     GroupMemory(long limitBytes) {
@@ -28,6 +29,16 @@ public final class GroupMemory {
     /** Returns the number of requests that were rejected for lack of memory. */
     public synchronized long rejections() {
         return rejections;
+    }
+
+    /** Returns the part of the rejections whose group ids had the pattern of a flood. */
+    synchronized long floodRejections() {
+        return floodRejections;
+    }
+
+    /** Returns the other part. */
+    synchronized long otherRejections() {
+        return rejections - floodRejections;
     }
 
     /** Returns the number of idle groups that were removed with their offsets. */
@@ -49,8 +60,9 @@ public final class GroupMemory {
         loadedBytes = Math.max(0, Math.min(usedBytes, loadedBytes + (isLoaded ? bytes : 0)));
     }
 
-    synchronized void onRejected() {
+    synchronized void onRejected(boolean isFlood) {
         rejections++;
+        floodRejections += isFlood ? 1 : 0;
     }
 
     synchronized void onRemoved() {

@@ -10,15 +10,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Charges one coordinator's groups to the broker's memory, and decides whether they may grow.
  *
- * <p>Three rules protect a group from the others. New groups leave a quarter of the memory free. Neither a group's
- * offsets nor its members may become larger than the free memory, so the largest groups stop first. While there is
- * room, a group reserves twice what its members need, and within that it can always rebalance.
+ * <p>Three rules protect a group from the others. New groups leave a quarter of the memory free, of which those whose
+ * ids are not part of a flood may use a little. Neither a group's offsets nor its members may become larger than the
+ * free memory, so the largest groups stop first. While there is room, a group reserves twice what its members need, and
+ * within that it can always rebalance.
  */
 final class GroupRoom {
     /** What a group is charged. The idle bytes are those of a group without members. */
     record Charge(long bytes, long idleBytes, long reservedBytes) {
         static final Charge NONE = new Charge(0, 0, 0);
     }
+
+    /** This fraction of each limit is kept from floods. */
+    private static final int KEPT_FRACTION = 16;
+
+    final IdPatterns patterns = new IdPatterns();
 
     private final GroupMemory memory;
     private final GroupEvents events;
@@ -73,15 +79,19 @@ final class GroupRoom {
         long neededBytes = usedBytes + growth + (isFirst ? GroupLimits.groupBytes(group.id) : 0);
         long limit = memory.existingGroupsLimitBytes();
         boolean isNew = !group.isStored();
-        if (isNew && neededBytes > memory.newGroupsLimitBytes()) {
-            return full(group, "neededBytes=" + neededBytes + ", limitForNewGroups=" + memory.newGroupsLimitBytes());
+        boolean isFlood = isNew && patterns.isFlood(group.id);
+        long newLimit = memory.newGroupsLimitBytes();
+        long ownLimit = newLimit + (isFlood ? 0 : memory.limitBytes() / KEPT_FRACTION);
+        if (isNew && neededBytes > ownLimit) {
+            return full(group, "neededBytes=" + neededBytes + ", limitForNewGroups=" + ownLimit);
         }
         // Idle groups stay after a failover, which can give one broker all partitions.
         long share = memory.limitBytes() / GroupsTopic.PARTITIONS;
-        if (isNew && idleBytes > share) {
-            return full(group, "idleBytesOfPartition=" + idleBytes + ", limit=" + share);
+        long ownShare = share + (isFlood ? 0 : share / KEPT_FRACTION);
+        if (isNew && idleBytes > ownShare) {
+            return full(group, "idleBytesOfPartition=" + idleBytes + ", limit=" + ownShare);
         }
-        if (isFirst && (groups >= GroupCodec.ELEMENTS_MAX || listBytes > GroupLimits.REPLY_BYTES_MAX)) {
+        if (isFirst && isListAbove(isFlood ? KEPT_FRACTION - 1 : KEPT_FRACTION)) {
             return GroupReply.of(
                     ErrorCode.GROUP_MAX_SIZE_REACHED,
                     GroupReply.FULL + ": group=" + group.id + ", groups=" + groups
@@ -95,18 +105,33 @@ final class GroupRoom {
                     ? full
                     : GroupReply.of(ErrorCode.COORDINATOR_NOT_AVAILABLE, full.message());
         }
-        long newLimit = memory.newGroupsLimitBytes();
         if (isFirst && (neededBytes > newLimit - newLimit / 4 || idleBytes > share - share / 4)) {
             events.onNearlyFull(usedBytes, newLimit);
         }
         return null;
     }
 
+    /** Returns whether the list of groups uses that many sixteenths of what fits in a reply. */
+    private boolean isListAbove(int sixteenths) {
+        return groups >= (long) GroupCodec.ELEMENTS_MAX * sixteenths / KEPT_FRACTION
+                || listBytes > (long) GroupLimits.REPLY_BYTES_MAX * sixteenths / KEPT_FRACTION;
+    }
+
+    /** Returns whether more than half of any limit for new groups is used. */
+    boolean isCrowded() {
+        return memory.usedBytes() > memory.newGroupsLimitBytes() / 2
+                || bytes > memory.limitBytes() / GroupsTopic.PARTITIONS / 2
+                || isListAbove(KEPT_FRACTION / 2);
+    }
+
     private GroupReply full(Group group, String details) {
+        String advice = patterns.isFlood(group.id)
+                ? "; many groups have ids like this one: reuse an id, "
+                : "; ";
         return GroupReply.of(
                 ErrorCode.GROUP_MAX_SIZE_REACHED,
                 GroupReply.FULL + ": group=" + group.id + ", groups=" + groups + ", " + details
-                        + "; delete unused groups, or raise group.memory.bytes");
+                        + advice + "delete unused groups, or raise group.memory.bytes");
     }
 
     /** Updates the group's charge, which is zero if it has nothing to keep. */
@@ -129,6 +154,9 @@ final class GroupRoom {
         if (!after.equals(before)) {
             int added = Long.signum(after.bytes) - Long.signum(before.bytes);
             groups += added;
+            if (added != 0) {
+                patterns.add(group.id, added);
+            }
             listBytes += added * GroupLimits.listBytes(group.id);
             idleBytes += after.idleBytes - before.idleBytes;
             bytes += after.bytes - before.bytes;

@@ -31,8 +31,9 @@ final class GroupWarnings implements GroupEvents {
             nearlyFullAtNs = nowNs.getAsLong() + NEARLY_FULL_INTERVAL_NS;
             LOG.warn(
                     "Broker {} is running out of memory for new groups: usedBytes={}, limit={}; at the limit it"
-                            + " removes groups that have been idle for a week, with their offsets, or else rejects new"
-                            + " ones; delete unused groups, set offsets.retention.ms, or raise group.memory.bytes",
+                            + " removes groups with their offsets if they have been idle for a week, or were used only"
+                            + " briefly and have been idle for an hour or more, or else rejects new ones;"
+                            + " delete unused groups, set offsets.retention.ms, or raise group.memory.bytes",
                     brokerId,
                     usedBytes,
                     limitBytes);

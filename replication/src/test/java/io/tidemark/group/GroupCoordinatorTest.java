@@ -320,25 +320,27 @@ class GroupCoordinatorTest {
         ok(commit(Membership.NONE, 1));
         fill("old");
         assertEquals("nearly full", warnings.get(0));
-        String message = expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("h")).message();
+        String message = expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("old9999")).message();
         assertTrue(message.startsWith(GroupReply.FULL) && message.contains("group.memory.bytes"), message);
         assertEquals(message, warnings.get(warnings.size() - 1));
         assertEquals(2, settings.memory().rejections());
 
         ok(commit(stable(""), 2));
         IntStream.range(0, 5).forEach(i -> ok(new GroupRequest.Delete("old" + i)));
-        ok(commitTo("h"));
+        ok(commitTo("old9999"));
         coordinator.close();
         assertEquals(0, settings.memory().usedBytes());
     }
 
     @Test
-    void shouldRemoveOnlyGroupsThatWereIdleForAWeekAndOnlyForRoom() {
+    void shouldRemoveEstablishedGroupsOnlyAfterAWeekAndOnlyForRoom() {
         restart(1 << 20);
         ok(commit(Membership.NONE, 1));
         ok(commitTo("oldest"));
         advance(2 * HOUR_MS);
-        int old = fill("old");
+        int old = fill(GroupCoordinatorTest::name);
+        advance(HOUR_MS);
+        IntStream.range(0, old).forEach(i -> ok(commitTo(name(i))));
         for (int day = 0; day < 7; day++) {
             expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("new"));
             // Each coordinator has another clock, and continues the idle times of the one before.
@@ -354,7 +356,7 @@ class GroupCoordinatorTest {
         ok(commitTo("new"));
         assertEquals("oldest", removed.get(0));
         assertTrue(removed.size() < old / 10, removed::toString);
-        fill("next");
+        fill(i -> name(old + i));
         assertEquals(old + 1, removed.size());
         assertEquals(old + 1, settings.memory().removals());
         restart(1 << 20);
@@ -363,10 +365,113 @@ class GroupCoordinatorTest {
     }
 
     @Test
+    void shouldAdmitOtherGroupsDuringAFloodAndSimilarOnesAnHourLater() {
+        Random random = new Random(1);
+        List<IntFunction<String>> floods = List.of(
+                i -> "console-consumer-" + i,
+                i -> "run" + i,
+                i -> new UUID(random.nextLong(), random.nextLong()).toString());
+        for (IntFunction<String> ids : floods) {
+            log.clear();
+            removed.clear();
+            restart(1 << 20);
+            ok(commitTo("monthly"));
+            advance(30 * 24 * HOUR_MS);
+            int groups = fill(ids);
+            String message = expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo(ids.apply(groups)))
+                    .message();
+            assertTrue(message.contains("many groups have ids like this one"), message);
+            ok(commit(stable(""), 1));
+            ok(commitTo("billing-2"));
+            assertEquals(List.of(), removed);
+
+            advance(Probation.FLOOD_IDLE_MS);
+            removed.clear();
+            restart(1 << 20);
+            ok(commitTo(ids.apply(groups)));
+            // The flood continues over a weekend.
+            for (int hour = 1; hour < 72; hour++) {
+                int first = hour * 1000;
+                assertTrue(fill(i -> ids.apply(first + i)) > groups / 4);
+                advance(HOUR_MS);
+            }
+            assertEquals(removed.size(), settings.memory().removals());
+            List.of("monthly", "g", "billing-2").forEach(id -> ok(new GroupRequest.Describe(id)));
+        }
+    }
+
+    @Test
+    void shouldKeepTheEstablishedGroupsAmongThoseWithTheIdsOfAFlood() {
+        restart(1 << 20);
+        int groups = fill("job-");
+        String early = "job-0";
+        String returned = "job-" + (groups - 1);
+        String moved = "job-" + (groups - 2);
+        String ofEarlierRelease = "job-" + (groups - 3);
+        String throwaway = "job-" + (groups - 4);
+        ok(commitTo(throwaway));
+        advance(Probation.LENGTH_MS);
+        ok(commitTo(returned));
+        log.add(GroupRecords.offset(
+                ofEarlierRelease, commit(Membership.NONE, 1).offsets().get(0)));
+        restart(1 << 20);
+        ok(commitTo(moved));
+        restart(1 << 20);
+        advance(6 * 24 * HOUR_MS);
+
+        fill(i -> "job-" + (groups + i));
+
+        assertTrue(removed.contains(throwaway));
+        List.of(early, returned, moved, ofEarlierRelease).forEach(id -> ok(new GroupRequest.Describe(id)));
+    }
+
+    @Test
+    void shouldEstablishAGroupWhoseMemberStaysWithoutCommitting() {
+        restart(1 << 20);
+        fill("flood");
+        Membership member = stable("");
+        ok(commit(member, 1));
+        for (long ms = 0; ms < Probation.LENGTH_MS; ms += SESSION_MS / 2) {
+            advance(SESSION_MS / 2);
+            ok(heartbeat(member));
+        }
+        advance(SESSION_MS);
+        restart(1 << 20);
+        advance(6 * 24 * HOUR_MS);
+
+        fill(GroupCoordinatorTest::name);
+
+        assertEquals(List.of(1L), committed());
+    }
+
+    @Test
+    void shouldEndAFloodOfIdsWithoutAPatternAfterADayAndAHalf() {
+        restart(1 << 20);
+        fill(GroupCoordinatorTest::name);
+        advance(Probation.OTHER_IDLE_MS - HOUR_MS);
+        expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("new"));
+        advance(HOUR_MS);
+        ok(commitTo("new"));
+    }
+
+    @Test
+    void shouldAdmitOtherGroupsDuringAFloodOfJoins() {
+        restart(1 << 20);
+        for (int i = 0; i < 2000; i++) {
+            coordinator.handle(floodJoin("flood-" + i, i % 2 == 0 ? "" : "member", 100), reply -> {}, nowMs);
+        }
+        assertTrue(settings.memory().rejections() > 0);
+        ok(commit(stable(""), 1));
+    }
+
+    @Test
     void shouldRemoveAbandonedGroupsWhenAnotherCoordinatorLacksRoom() {
         ok(commitTo("old"));
         advance(IdleTime.ABANDONED_MS);
-        settings.memory().onRejected();
+        settings.memory().onRejected(true);
+        advance(HOUR_MS);
+        assertEquals(List.of(), removed);
+        settings.memory().onRejected(false);
         advance(HOUR_MS);
         assertEquals(List.of("old"), removed);
     }
@@ -508,8 +613,19 @@ class GroupCoordinatorTest {
 
     /** Adds groups until one is rejected, and returns their number. */
     private int fill(String prefix) {
+        return fill(i -> prefix + i);
+    }
+
+    /** Returns an id without a pattern. */
+    private static String name(int number) {
+        StringBuilder name = new StringBuilder();
+        Integer.toString(number).chars().forEach(digit -> name.append((char) (digit - '0' + 'k')));
+        return name.toString();
+    }
+
+    private int fill(IntFunction<String> ids) {
         int count = 0;
-        while (done(send(commitTo(prefix + count))).code() == ErrorCode.NONE) {
+        while (done(send(commitTo(ids.apply(count)))).code() == ErrorCode.NONE) {
             count++;
         }
         return count;

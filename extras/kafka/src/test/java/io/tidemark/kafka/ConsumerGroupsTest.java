@@ -143,9 +143,9 @@ class ConsumerGroupsTest {
             var offsets = Map.of(FIRST, new OffsetAndMetadata(0, "x".repeat(4096)));
             ExecutionException full = assertThrows(ExecutionException.class, () -> {
                 for (int i = 0; i < 1000; i++) {
-                    // These ids all have the coordinator of "h".
+                    // These ids all have the coordinator of "g9999".
                     String group = "g" + i;
-                    if (GroupsTopic.partitionOf(group) == GroupsTopic.partitionOf("h")) {
+                    if (GroupsTopic.partitionOf(group) == GroupsTopic.partitionOf("g9999")) {
                         operator.alterConsumerGroupOffsets(group, offsets)
                                 .partitionResult(FIRST)
                                 .get();
@@ -154,7 +154,16 @@ class ConsumerGroupsTest {
             });
             assertEquals(ThrottlingQuotaExceededException.class, full.getCause().getClass());
 
-            try (var consumer = member(small, "h")) {
+            // An id with another pattern is not part of the flood.
+            String other = Stream.of("klmnopqr".split(""))
+                    .filter(id -> GroupsTopic.partitionOf(id) == GroupsTopic.partitionOf("g9999"))
+                    .findFirst()
+                    .orElseThrow();
+            operator.alterConsumerGroupOffsets(other, Map.of(FIRST, new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
+
+            try (var consumer = member(small, "g9999")) {
                 await(
                         "repeated joins",
                         () -> consumer.poll(POLL).isEmpty() && KafkaFixture.rejections(small.broker(1), "groups") > 3);
