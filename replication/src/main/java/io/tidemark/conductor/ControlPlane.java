@@ -100,7 +100,9 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
                 new IsrProposals(coordination, calls, view, context.random(), new IsrListener(this, lanes, metadata));
 
         controller = new ControllerDriver(
-                brokerId, newControllerContext(handshakes), new ControllerListener(this, metadata, roles, disk, context.throttle(), log));
+                brokerId,
+                newControllerContext(handshakes),
+                new ControllerListener(this, metadata, roles, disk, context.throttle(), log));
         FailureListener failures = new FailureListener(this, lanes, log);
         ControllerEviction eviction = new ControllerEviction(coordination, calls, failures);
         detector = new FailureDetector(transport, handshakes, view, controller, eviction, failures);

@@ -125,13 +125,11 @@ final class GroupRoom {
     }
 
     private GroupReply full(Group group, String details) {
-        String advice = patterns.isFlood(group.id)
-                ? "; many groups have ids like this one: reuse an id, "
-                : "; ";
+        String advice = patterns.isFlood(group.id) ? "; many groups have ids like this one: reuse an id, " : "; ";
         return GroupReply.of(
                 ErrorCode.GROUP_MAX_SIZE_REACHED,
-                GroupReply.FULL + ": group=" + group.id + ", groups=" + groups + ", " + details
-                        + advice + "delete unused groups, or raise group.memory.bytes");
+                GroupReply.FULL + ": group=" + group.id + ", groups=" + groups + ", " + details + advice
+                        + "delete unused groups, or raise group.memory.bytes");
     }
 
     /** Updates the group's charge, which is zero if it has nothing to keep. */

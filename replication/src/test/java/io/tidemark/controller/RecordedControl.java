@@ -39,6 +39,7 @@ final class RecordedControl implements ControllerDecisions {
     final List<String> offlineReasons = new ArrayList<>();
     /** The replicas whose log ends were requested. */
     final Set<Replica> asked = new LinkedHashSet<>();
+
     final List<Integer> stalled = new ArrayList<>();
 
     @Override

@@ -320,7 +320,8 @@ class GroupCoordinatorTest {
         ok(commit(Membership.NONE, 1));
         fill("old");
         assertEquals("nearly full", warnings.get(0));
-        String message = expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("old9999")).message();
+        String message =
+                expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("old9999")).message();
         assertTrue(message.startsWith(GroupReply.FULL) && message.contains("group.memory.bytes"), message);
         assertEquals(message, warnings.get(warnings.size() - 1));
         assertEquals(2, settings.memory().rejections());

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the brokers that cannot take new replicas, from their counters. A broker makes progress while the log end of
- * any replica that it is adding advances, or a leader of one waits for the throttle. Copies to one broker take turns, so
- * a single partition says nothing. A broker that was given up stays so, because cancelling its copies may free space
- * that is again too little. Not thread-safe.
+ * any replica that it is adding advances, or a leader of one waits for the throttle. Copies to one broker take turns,
+ * so a single partition says nothing. A broker that was given up stays so, because cancelling its copies may free
+ * space that is again too little. Not thread-safe.
  */
 public final class MoveTargets {
     private static final long PROBE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * Plans reassignments with {@link Spread}: first the replicas, then the preferred leaders. A partition that is being
- * reassigned counts as being on its target. A closed broker keeps its replicas, but gets a new one only if the partition
- * would otherwise lack a replica or a rack. Deterministic.
+ * reassigned counts as being on its target. A closed broker keeps its replicas, but gets a new one only if the
+ * partition would otherwise lack a replica or a rack. Deterministic.
  */
 final class ReassignmentPlan {
     /** The brokers that may get replicas. */
@@ -169,7 +169,11 @@ final class ReassignmentPlan {
 
     /** An operator's reassignment ends the growth of a partition, so it must include the replicas still to come. */
     private int grownSize(Row row) {
-        return Math.max(row.target().size(), row.topic().isGrowing() ? Math.min(GrowthScope.REPLICAS, open(row).cardinality()) : 0);
+        return Math.max(
+                row.target().size(),
+                row.topic().isGrowing()
+                        ? Math.min(GrowthScope.REPLICAS, open(row).cardinality())
+                        : 0);
     }
 
     /** Leaves out drained brokers, and those that went down or were closed while they were being added. */
@@ -236,8 +240,8 @@ final class ReassignmentPlan {
             if (need.mayCopy()) {
                 allowed = open(rows.get(i));
                 held.and(allowed);
-                final boolean losesRack = held.cardinality() < count
-                        && rackCount(allowed) < Math.min(count, rackCount(all));
+                final boolean losesRack =
+                        held.cardinality() < count && rackCount(allowed) < Math.min(count, rackCount(all));
                 allowed = losesRack || allowed.cardinality() < count ? all : allowed;
             }
             items.add(new Spread.Item(rows.get(i).topicIndex(), count, held, fixed, allowed));
