@@ -1,6 +1,5 @@
 package io.tidemark.log;
 
-import java.util.Optional;
 import io.tidemark.log.core.GuardedWrites;
 import io.tidemark.log.core.LogAppender;
 import io.tidemark.log.core.LogFlusher;
@@ -21,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.SystemNanoClock;

@@ -68,9 +68,13 @@ class DamageTest {
                 .toList();
         // Every sample raises each epoch and the last base offset. It also cuts the last byte of each batch,
         // before which a batch in a value can end.
-        final List<Integer> epochBytes = batches.stream().map(batch -> batch.position() + 14).toList();
-        final List<Integer> lastBytes = batches.stream().map(batch -> batch.position() + batch.size() - 1).toList();
-        final int lastBase = batches.isEmpty() ? -1 : batches.get(batches.size() - 1).position() + 3;
+        final List<Integer> epochBytes =
+                batches.stream().map(batch -> batch.position() + 14).toList();
+        final List<Integer> lastBytes = batches.stream()
+                .map(batch -> batch.position() + batch.size() - 1)
+                .toList();
+        final int lastBase =
+                batches.isEmpty() ? -1 : batches.get(batches.size() - 1).position() + 3;
         for (int at = 0; at < length; at++) {
             final byte[] changed = bytes.clone();
             final int mask = random.nextBoolean() ? 1 << random.nextInt(8) : random.nextInt(1, 256);

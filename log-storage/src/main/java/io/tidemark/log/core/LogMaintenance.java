@@ -1,6 +1,5 @@
 package io.tidemark.log.core;
 
-import java.util.Optional;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
@@ -11,6 +10,7 @@ import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.thread.Runner;
 import java.io.IOException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The maintenance operations on one log. Maintenance thread only, unless stated otherwise. */

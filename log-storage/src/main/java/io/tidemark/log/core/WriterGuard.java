@@ -1,12 +1,12 @@
 package io.tidemark.log.core;
 
-import java.util.function.Supplier;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Headroom;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -144,7 +144,8 @@ final class EmbeddedServer implements CoordinationServer {
             boolean runs = !membership.identity().isRemoved();
             while (runs) {
                 runPeer(membership);
-                runs = !membership.identity().isRemoved() && (failure.get() == null ? awaitRelease(membership) : awaitSpace());
+                runs = !membership.identity().isRemoved()
+                        && (failure.get() == null ? awaitRelease(membership) : awaitSpace());
             }
             if (membership.identity().isRemoved()) {
                 leave(membership);

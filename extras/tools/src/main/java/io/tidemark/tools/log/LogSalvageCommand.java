@@ -1,12 +1,11 @@
 package io.tidemark.tools.log;
 
-import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.log.Log;
 import io.tidemark.log.SalvageProgress;
 import io.tidemark.log.SalvageReport;
 import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.cli.Subcommand;
-import java.nio.file.Files;
+import io.tidemark.tools.system.LocalFiles;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
