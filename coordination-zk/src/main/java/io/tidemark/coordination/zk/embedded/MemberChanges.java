@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * Changes the member list by one conditional write of {@link Roster#CHANGE_KEY} per member. The members adopt it on
- * their own, so the caller may crash at any point. Each step is derived from what the members report, and can be repeated.
+ * their own, so the caller may crash at any point. Each step is derived from what the members report, and can be
+ * repeated.
  */
 final class MemberChanges implements CoordinationMembers {
     private static final long PAUSE_MS = 200;

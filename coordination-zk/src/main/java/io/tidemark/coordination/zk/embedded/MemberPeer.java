@@ -276,7 +276,7 @@ final class MemberPeer extends QuorumPeer {
                     try {
                         return election.lookForLeader();
                     } catch (VoteFilter.NextRound changed) {
-                        continue;
+                        // The next round uses the new list or vote.
                     } finally {
                         withOtherList = null;
                     }
