@@ -12,6 +12,8 @@ final class HeapReserve {
     /** G1 gives a block of this size a region of its own in a small heap, and allocates only from free regions. */
     private static final int BYTES = 512 * 1024;
 
+    /** Taking back only the block that was just freed would report room that the first step then lacks. */
+    private static final int SPARE_BLOCKS = 3;
     /** Each failed attempt costs the host a full collection. */
     private static final long RETRY_NS = 100_000_000;
 
@@ -36,7 +38,8 @@ final class HeapReserve {
             return false;
         }
         try {
-            block = new SoftReference<>(new byte[BYTES]);
+            byte[][] blocks = new byte[1 + SPARE_BLOCKS][BYTES];
+            block = new SoftReference<>(blocks[0]);
             return true;
         } catch (OutOfMemoryError full) {
             retryAtNs = clock.nanoTime() + RETRY_NS;
