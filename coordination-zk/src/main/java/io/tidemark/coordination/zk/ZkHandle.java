@@ -255,13 +255,16 @@ final class ZkHandle {
         link = Link.UP;
         silence.start(connected);
         endProbe();
-        followServers(connected);
         listener.onUp(connected);
         for (int i = waiting.size(); i > 0 && link == Link.UP; i--) {
             Waiter next = waiting.remove();
             if (!next.isDone()) {
                 next.run(connected);
             }
+        }
+        if (link == Link.UP) {
+            // Last, because a server that requires SASL gives its reason only for the first request.
+            followServers(connected);
         }
     }
 
