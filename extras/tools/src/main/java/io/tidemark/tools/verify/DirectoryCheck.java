@@ -28,6 +28,7 @@ public final class DirectoryCheck {
             "coordination",
             "lost+found",
             "tidemark.metadata-checkpoint",
+            "tidemark.probe",
             "tidemark.reserve",
             "tidemark.retention",
             DirectoryState.META,
