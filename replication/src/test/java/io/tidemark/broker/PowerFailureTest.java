@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import java.util.concurrent.atomic.AtomicReference;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -155,8 +156,13 @@ class PowerFailureTest {
     }
 
     private String awaitReason(int broker, String start) {
-        Cluster.await(start, () -> partition(broker).offlineReason().startsWith(start));
-        return partition(broker).offlineReason();
+        // A second description could come from a broker that is behind.
+        AtomicReference<String> reason = new AtomicReference<>();
+        Cluster.await(start, () -> {
+            reason.set(partition(broker).offlineReason());
+            return reason.get().startsWith(start);
+        });
+        return reason.get();
     }
 
     /** Stops the brokers while none can change the metadata, and gives each directory another boot id. */

@@ -156,6 +156,9 @@ class MemberChangesTest {
             ensemble.stop(3);
             CoordinationMembers members = Coordinations.members(first, waiting(PATIENT));
             CoordinationMembers hasty = Coordinations.members(first, waiting(ONE_ATTEMPT));
+            Await.until(
+                    () -> "a leader among the others",
+                    () -> members.list().stream().anyMatch(member -> member.state() == EnsembleMember.State.LEADER));
             assertFalse(members.remove(9));
             assertFails(CoordinationException.class, "would have no quorum", () -> hasty.remove(1));
             String moved = address(ensemble, 4);

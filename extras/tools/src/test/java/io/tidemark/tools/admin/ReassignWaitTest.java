@@ -55,6 +55,7 @@ class ReassignWaitTest {
                 (proxy, method, args) -> switch (method.getName()) {
                     case "describeTopics" -> List.of(view(5, 1, 1));
                     case "describeTopic" -> views.remove();
+                    case "brokerCounters" -> Map.of();
                     default -> List.of();
                 });
         PrintStream print = new PrintStream(output, true, StandardCharsets.UTF_8);
