@@ -1,5 +1,4 @@
 /** A common API for coordination services, and an in-process back end. */
-@SuppressWarnings("module") // The targets of the qualified export are built later.
 module io.tidemark.coordination {
     requires org.slf4j;
     requires static transitive org.jspecify;
@@ -7,9 +6,8 @@ module io.tidemark.coordination {
     exports io.tidemark.coordination;
     exports io.tidemark.coordination.local;
     exports io.tidemark.coordination.spi;
-    exports io.tidemark.coordination.thread to
-            io.tidemark.coordination.etcd,
-            io.tidemark.coordination.zk;
+    // Not API. Tidemark's other jars use it, also from the class path.
+    exports io.tidemark.coordination.thread;
 
     uses io.tidemark.coordination.CoordinationProvider;
 

@@ -1,5 +1,4 @@
 /** A segmented, memory-mapped commit log on one disk, in the batch format of Kafka. */
-@SuppressWarnings("module") // The targets of the qualified export are built later.
 module io.tidemark.log {
     requires transitive org.agrona;
     requires static transitive org.jspecify;
@@ -9,10 +8,6 @@ module io.tidemark.log {
 
     exports io.tidemark.log;
     exports io.tidemark.log.io;
-    exports io.tidemark.log.thread to
-            io.tidemark.kafka,
-            io.tidemark.micrometer,
-            io.tidemark.spring,
-            io.tidemark.statemachine,
-            tidemark.replication;
+    // Not API. Tidemark's other jars use it, also from the class path.
+    exports io.tidemark.log.thread;
 }
