@@ -109,6 +109,10 @@ class MemberChangesTest {
                 assertEquals(List.of(1, 2, 3, 4, 5), ids(members));
                 assertFails(IllegalArgumentException.class, "at most 5", () -> members.add(6, "127.0.0.1:1"));
 
+                // A client reads the list behind the first call of a new connection, so before the second.
+                for (int call = 0; call < 2; call++) {
+                    Await.until(() -> "a read", () -> isHeld(client, held, session));
+                }
                 ensemble.stop(1);
                 Await.until(() -> "a read", () -> isHeld(client, held, session));
                 session.close();
