@@ -6,11 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.partition.PartitionState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -55,6 +61,35 @@ class LostThreadTest {
                     cluster.start(leader);
                 }
             }
+        }
+    }
+
+    @Test
+    void shouldFailWhenItsLocalStoreCannotResume() {
+        AtomicBoolean isBroken = new AtomicBoolean();
+        CoordinationConfig breaking = CoordinationConfig.builder()
+                .callbackExecutor(task -> {
+                    task.run();
+                    if (isBroken.getAndSet(false)) {
+                        throw new StackOverflowError("injected");
+                    }
+                })
+                .callbackErrorHandler(thrown -> {
+                    throw new StackOverflowError("injected");
+                })
+                .build();
+        try (LocalStore store = LocalStore.open(root.resolve("store"));
+                Broker broker = Broker.start(
+                        SingleBroker.config(root.resolve("data")).build(),
+                        store.connect(CoordinationConfig.defaults()))) {
+            Coordination other = store.connect(breaking);
+            isBroken.set(true);
+            var unused = other.list(Key.ROOT, ReadMode.LINEARIZABLE);
+
+            Cluster.await("the failure", () -> broker.state().status() == BrokerState.Status.FAILED);
+            assertTrue(
+                    broker.state().reason().contains("close and reopen the store"),
+                    broker.state().reason());
         }
     }
 

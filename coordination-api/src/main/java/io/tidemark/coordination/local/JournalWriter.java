@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The group commit thread of a {@link LocalStore}. It fsyncs pending steps together and then runs their deferred
  * actions. Reads pass through the same queue, in lock order, so no client sees state that a crash could undo.
  *
- * <p>The store's lock guards the store state and all fields except {@link #failure}. The journal is confined to the
+ * <p>The store's lock guards the store state and all fields but the volatile ones. The journal is confined to the
  * thread.
  */
 final class JournalWriter implements AutoCloseable {
@@ -40,12 +40,14 @@ final class JournalWriter implements AutoCloseable {
     private List<Change> recorded = new ArrayList<>();
     private boolean closing;
     private boolean ended;
-    /** Whether the failure is an I/O error, which rewriting the journal repairs. Confined to the thread. */
+    /** Whether rewriting the journal repairs the failure. Confined to the thread. */
     private boolean isRecoverable;
 
     private long retryInNs = RETRY_NS;
     /** Written by the thread. */
     private volatile @Nullable Throwable failure;
+    /** Whether the state may be wrong, so that the failure lasts until the store is reopened. Written by the thread. */
+    private volatile boolean isPermanent;
     /** What interrupted a change of the state on another thread, until this one has seen it. */
     private volatile @Nullable Throwable aborted;
 
@@ -75,6 +77,10 @@ final class JournalWriter implements AutoCloseable {
     @Nullable
     Throwable failure() {
         return failure;
+    }
+
+    boolean isPermanent() {
+        return isPermanent;
     }
 
     void record(List<Change> changes) {
@@ -133,18 +139,16 @@ final class JournalWriter implements AutoCloseable {
         Throwable cause = aborted;
         if (cause != null) {
             aborted = null;
+            isPermanent = true;
             fail(cause);
         }
         try {
             runner.step();
             makeDurable(group);
         } catch (IOException failed) {
-            fail(failed);
-            isRecoverable = true;
+            fail(failed, true);
         } catch (Throwable failed) {
-            boolean isFirst = failure == null;
             fail(failed);
-            isRecoverable = isFirst && Runner.isOutOfMemory(failed);
         }
         // Indexes, because an iterator needs memory.
         for (int i = 0; i < group.steps().size(); i++) {
@@ -282,7 +286,12 @@ final class JournalWriter implements AutoCloseable {
     }
 
     private void fail(Throwable cause) {
-        isRecoverable = false;
+        fail(cause, Runner.isOutOfMemory(cause));
+    }
+
+    private void fail(Throwable cause, boolean mayPass) {
+        isPermanent = isPermanent || !mayPass;
+        isRecoverable = !isPermanent;
         if (failure == null) {
             failure = cause;
             mustEndSessions = true;

@@ -196,7 +196,7 @@ final class LocalCoordination implements Coordination {
         }
         Throwable broken = store.failure();
         if (broken != null) {
-            after.add(() -> result.fail(new ConnectionLostException(store.failureText(broken), broken)));
+            after.add(() -> result.fail(store.rejection(broken)));
             return false;
         }
         CoordinationException failure = link.takeFailure();

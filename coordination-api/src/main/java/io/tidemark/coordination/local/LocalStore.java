@@ -1,7 +1,9 @@
 package io.tidemark.coordination.local;
 
 import io.tidemark.coordination.Change;
+import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationClosedException;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.TooLargeException;
 import io.tidemark.coordination.Txn;
@@ -231,7 +233,20 @@ public final class LocalStore implements AutoCloseable {
         return "the local: store has failed and rejects all calls: directory=" + place + ", reason=" + cause
                 + (cause instanceof IOException
                         ? "; check the disk, the store resumes once it can write"
-                        : "; close and reopen the store");
+                        : isBroken() ? "; close and reopen the store" : "; the store resumes once it has memory");
+    }
+
+    private boolean isBroken() {
+        return journal != null && journal.isPermanent();
+    }
+
+    /** Returns the error of a call that a failed store rejects. A suppressed one tells that waiting will not help. */
+    ConnectionLostException rejection(Throwable cause) {
+        ConnectionLostException rejection = new ConnectionLostException(failureText(cause), cause);
+        if (isBroken()) {
+            rejection.addSuppressed(new CoordinationClosedException("the store stays failed until it is reopened"));
+        }
+        return rejection;
     }
 
     private void onJournalRecovery() {

@@ -78,7 +78,7 @@ final class LocalHostSafetyTest {
 
     @Test
     void shouldFailCallsAfterAnErrorOnTheJournalThread() {
-        Error error = new OutOfMemoryError("injected");
+        Error error = new StackOverflowError("injected");
         try (LocalStore store = LocalStore.open(root)) {
             Coordination client = store.connect(CoordinationConfig.defaults());
             store.locked(after -> after.add(() -> {
@@ -90,6 +90,29 @@ final class LocalHostSafetyTest {
                             .getCause());
         }
         assertDoesNotThrow(() -> LocalStore.open(root).close());
+    }
+
+    @Test
+    void shouldResumeAfterAReplyRanOutOfMemory() {
+        CountDownLatch attempts = new CountDownLatch(2);
+        try (LocalStore store = LocalStore.open(root)) {
+            Coordination client = store.connect(CoordinationConfig.defaults());
+            ContractCase.createKey(client, "/before", "value");
+            store.locked(after -> after.add(() -> {
+                attempts.countDown();
+                if (attempts.getCount() == 1) {
+                    throw new OutOfMemoryError("injected");
+                }
+            }));
+
+            Await.until(() -> "the recovery", () -> attempts.getCount() == 0 && store.failure() == null);
+            ContractCase.createKey(client, "/after", "value");
+            assertEquals(
+                    2,
+                    Await.value(client.list(Key.ROOT, ReadMode.LINEARIZABLE))
+                            .entries()
+                            .size());
+        }
     }
 
     @Test

@@ -26,6 +26,7 @@ import io.tidemark.partition.StoreRollback;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -585,7 +586,9 @@ public final class BrokerSession {
         if (current != attempt || state == State.CLOSED) {
             return;
         }
-        closedAttempts = failure instanceof CoordinationClosedException ? closedAttempts + 1 : 0;
+        boolean isClosed = failure instanceof CoordinationClosedException
+                || Arrays.stream(failure.getSuppressed()).anyMatch(CoordinationClosedException.class::isInstance);
+        closedAttempts = isClosed ? closedAttempts + 1 : 0;
         if (closedAttempts == CLOSED_ATTEMPTS_MAX) {
             reject("the coordination client was closed, or has failed and logged the cause: " + failure.getMessage());
             return;
