@@ -8,7 +8,7 @@ import java.util.UUID;
  *
  * @param offset the next offset to read
  * @param leaderEpoch the epoch of the last batch read, or -1
- * @param safeBelow the reader needs no tombstone below this offset; {@link #UNCHECKED} if it begins anew at the offset
+ * @param safeBelow the reader needs no tombstone below this offset; {@link #UNCHECKED} if it starts at the offset
  */
 public record GroupOffset(
         String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata, long safeBelow) {

@@ -70,7 +70,7 @@ final class EtcdNetwork {
                 .nameResolverFactory(resolver);
     }
 
-    /** An Error ends Netty's event loop for good. */
+    /** An Error ends Netty's event loop permanently. */
     private void reportEnd(Runner runner) {
         if (!isStopping) {
             loop.fault(new IllegalStateException("the etcd client's network thread has ended", runner.failure()));

@@ -209,7 +209,7 @@ public final class LogState {
         }
     }
 
-    /** Tells the store of a failure. That needs memory, so it is repeated by whoever sees the failure next. */
+    /** Reports a failure to the store. If that runs out of memory, the next call that sees it retries. */
     void recordFailure() {
         if (failure != null && !isFailureRecorded) {
             changed.set();

@@ -41,7 +41,7 @@ public final class StandaloneLogRunner implements LogRunner {
 
     private static final long REMINDER_DELAY_NS = 3_000_000_000L;
     private static final Duration FLUSH_THREAD_IDLE = Duration.ofSeconds(10);
-    /** At least 20 seconds. A shorter shortage is not logged, because it could break the host's logging for good. */
+    /** At least 20 seconds. A shorter shortage is not logged, because logging could then fail permanently. */
     private static final int FAILED_CYCLES_TO_WARN = 1_000;
 
     private final LogStore store;

@@ -40,7 +40,7 @@ record MemberAddresses(Member own, @Nullable String bind) {
         return host.replace("[", "").replace("]", "");
     }
 
-    /** Returns the quorum address for ZooKeeper, which tells it to nobody. */
+    /** Returns the quorum address for ZooKeeper, which does not advertise it. */
     MultipleAddresses quorum(MultipleAddresses listed) {
         return bind == null ? listed : new MultipleAddresses(listening(own.quorumPort()));
     }

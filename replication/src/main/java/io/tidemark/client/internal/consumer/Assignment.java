@@ -178,13 +178,13 @@ final class Assignment {
         seek(partition, partition.position(), partition.epoch(), false);
     }
 
-    private void seek(AssignedPartition partition, long offset, int epoch, boolean beginsAnew) {
+    private void seek(AssignedPartition partition, long offset, int epoch, boolean resetsCheck) {
         partition.position();
         final boolean recreated = forgetReportedChange(partition);
         final SeenEpochs known = partition.seen();
         known.add(epoch, offset - 1, offset);
         final UUID topicId = offset <= 0 ? null : known.topicId();
-        move(partition, offset, topicId, topicId != null || offset <= 0 || recreated, beginsAnew);
+        move(partition, offset, topicId, topicId != null || offset <= 0 || recreated, resetsCheck);
     }
 
     /** Seeks to an offset that was just looked up in this topic. */
@@ -219,7 +219,7 @@ final class Assignment {
     }
 
     private void move(
-            AssignedPartition partition, long offset, @Nullable UUID topicId, boolean setsTopic, boolean beginsAnew) {
+            AssignedPartition partition, long offset, @Nullable UUID topicId, boolean setsTopic, boolean resetsCheck) {
         final List<SeenEpochs.Range> before = partition.seen().before(offset);
         final int epoch = partition.seen().epochBefore(offset);
         final int generation = partition.newGeneration();
@@ -227,7 +227,7 @@ final class Assignment {
         agent.execute(() -> {
             partition.fetchFrom(generation, offset);
             partition.fetchAfter(before);
-            if (beginsAnew) {
+            if (resetsCheck) {
                 partition.fetchTombstones().reset(GroupOffset.UNCHECKED);
             }
             if (setsTopic) {

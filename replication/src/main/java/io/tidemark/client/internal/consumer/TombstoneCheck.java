@@ -6,8 +6,8 @@ import io.tidemark.wire.GroupOffset;
  * Detects that compaction has removed a tombstone which the reader of a partition needs. Client thread only.
  *
  * <p>When a reader begins, the log is compacted up to some offset. The values that tombstones below it delete are gone,
- * so the reader needs only the tombstones from there on. That offset is committed with its position. A seek begins
- * anew.
+ * so the reader needs only the tombstones from there on. That offset is committed with its position. A seek restarts
+ * the check.
  */
 final class TombstoneCheck {
     private long safeBelow = GroupOffset.UNCHECKED;
@@ -23,7 +23,7 @@ final class TombstoneCheck {
 
     private long logStart;
 
-    /** Begins anew with {@link GroupOffset#UNCHECKED}, or resumes with a committed value. */
+    /** Restarts with {@link GroupOffset#UNCHECKED}, or resumes with a committed value. */
     void reset(long committedSafeBelow) {
         safeBelow = committedSafeBelow;
         emptyUpTo = 0;
