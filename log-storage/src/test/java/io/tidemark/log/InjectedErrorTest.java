@@ -186,7 +186,8 @@ class InjectedErrorTest {
     }
 
     private void assertIntact(long flushed) {
-        try (Log log = Log.open(directory)) {
+        // Without maintenance, so that retention cannot move the log start during the read.
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertTrue(log.logEndOffset() >= flushed);
             final Map<Long, Long> latest = new HashMap<>();
             for (final LogRecord record : log.read(log.logStartOffset(), RECORDS)) {
