@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,29 +13,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the examples in docs/guide/log.md with only this module and Agrona on the class path. */
+/** Runs the programs of the log guides with only this module and Agrona on the class path. */
 class LogGuideTest {
-    private static final Path PROGRAMS = Path.of("src/it/quickstart");
+    private static final List<String> PAGES = List.of("log.md", "log-readers.md", "log-failures.md", "outbox.md");
 
     @TempDir
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"LogQuickstart", "LogCursorExample", "LogSalvageExample"})
-    void shouldShowTheProgramThatIsCompiledAndRun(String name) throws IOException {
-        final Path program = PROGRAMS.resolve(name + ".java");
-        final String guide = Files.readString(Path.of("../docs/guide/log.md"));
-        assertTrue(
-                guide.contains("```java\n" + Files.readString(program) + "```"),
-                "docs/guide/log.md and " + program + " differ: copy the program from one to the other");
-    }
-
-    @ParameterizedTest
     @CsvSource({"LogQuickstart, 0 two pears;1 three plums;four figs;", "LogCursorExample, 0 t 9;1 t 11;"})
     void shouldRunTheProgram(String name, String lines) throws IOException, InterruptedException {
         assertEquals(lines.replace(';', '\n'), run(name, ""));
+    }
+
+    @Test
+    void shouldResumeTheOutboxAfterTheDeliveredMessages() throws IOException, InterruptedException {
+        final Path outbox = directory.resolve("messages");
+
+        assertEquals("sent 0 two pears\n", run("Outbox", outbox.toString()));
+        assertEquals("sent 1 two pears\n", run("Outbox", outbox.toString()));
+        try (Log log = Log.open(outbox)) {
+            assertEquals(2, log.logStartOffset());
+        }
     }
 
     @Test
@@ -54,7 +53,7 @@ class LogGuideTest {
     }
 
     private String run(String name, String argument) throws IOException, InterruptedException {
-        final Path program = PROGRAMS.resolve(name + ".java");
+        final Path program = Files.writeString(directory.resolve(name + ".java"), source(name));
         final String classPath = placeOf(Log.class) + ":" + placeOf(DirectBuffer.class);
         final int compiled = ToolProvider.getSystemJavaCompiler()
                 .run(null, null, null, "-proc:none", "-cp", classPath, "-d", directory.toString(), program.toString());
@@ -73,6 +72,17 @@ class LogGuideTest {
         final String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, process.waitFor(), output);
         return output;
+    }
+
+    private static String source(String name) throws IOException {
+        for (String page : PAGES) {
+            for (String block : Files.readString(Path.of("../docs/guide", page)).split("```(java)?\n", -1)) {
+                if (block.contains("public class " + name + " ")) {
+                    return block;
+                }
+            }
+        }
+        throw new AssertionError("no guide has the class " + name);
     }
 
     private static Path placeOf(Class<?> type) {

@@ -36,7 +36,7 @@ class LogSalvageCommandTest {
         Path original = Path.of(segment + ".damaged");
         String corrupt = Files.readString(segment, ISO_8859_1).replace("plums", "plugs");
         Files.writeString(segment, corrupt, ISO_8859_1);
-        List<String> steps = Files.readAllLines(Path.of("../../docs/guide/log.md")).stream()
+        List<String> steps = Files.readAllLines(Path.of("../../docs/guide/log-failures.md")).stream()
                 .filter(line -> line.startsWith("tidemark log salvage"))
                 .toList();
         String lost = "LOST log=log-0 fromOffset=1 nextValidOffset=2";
