@@ -27,8 +27,8 @@ class ProtocolDocumentTest {
     /** How many faults have numbers. */
     private static final int FAULTS = 54;
 
-    private static final Pattern RULE = Pattern.compile("(?m)^\\*\\*(R\\d+a?)\\. ");
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| (R\\d+a?) \\| (.*) \\| (.*) \\|$");
+    private static final Pattern RULE = Pattern.compile("(?m)^\\*\\*(R\\d+[a-z]?)\\. ");
+    private static final Pattern ROW = Pattern.compile("(?m)^\\| (R\\d+[a-z]?) \\| (.*) \\|$");
     private static final Pattern MUTANT = Pattern.compile("`([a-z]+(?:-[a-z]+)+)`");
     private static final Pattern CASE_ROW = Pattern.compile("(?m)^\\| ([A-Z]{2}-\\d\\d) \\| ");
     private static final Pattern CASE = Pattern.compile("\\b([A-Z]{2}-\\d\\d)\\b");
@@ -72,24 +72,10 @@ class ProtocolDocumentTest {
     @Test
     void shouldNameWhatFailsWithoutEachRule() throws IOException {
         String text = Files.readString(PROTOCOL);
-        Set<String> rows = named(ROW, text);
-        for (String rule : named(RULE, text)) {
-            assertTrue(
-                    rows.contains(rule) || in(TEST, paragraph(text, rule)).size() > 0,
-                    () -> "nothing is named that fails without the rule: " + rule);
-        }
+        assertEquals(named(RULE, text), named(ROW, text));
         for (MatchResult row : in(ROW, text)) {
-            assertTrue(
-                    !in(MUTANT, row.group(2)).isEmpty()
-                            || !in(TEST, row.group(3)).isEmpty(),
-                    row.group());
+            assertTrue(MUTANT.matcher(row.group(2)).find() || TEST.matcher(row.group(2)).find(), row.group());
         }
-    }
-
-    private static String paragraph(String text, String rule) {
-        int from = text.indexOf("**" + rule + ". ");
-        int to = text.indexOf("\n\n", from);
-        return text.substring(from, to);
     }
 
     @Test
