@@ -69,9 +69,13 @@
     <!-- A module with such tests sets these to "c2" and "test", which runs them in a second JVM. -->
     <test.c2.tag/>
     <test.c2.phase>none</test.c2.phase>
-    <!-- A test that hangs is interrupted after a thread dump. If it ignores that, its JVM is killed later. -->
-    <test.timeout>10m</test.timeout>
+    <!-- JUnit Jupiter interrupts a test after a thread dump. The watchdog halts the JVM of a test of any engine that
+         still runs. The last limit is for a whole JVM. -->
+    <test.timeout>5m</test.timeout>
+    <test.halt.seconds>600</test.halt.seconds>
     <test.fork.seconds>1800</test.fork.seconds>
+    <!-- Compiled with the tests of each module, so that a module needs no other one to run its tests. -->
+    <test.watchdog>${maven.multiModuleProjectDirectory}/testing/watchdog</test.watchdog>
     <javac.lint>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic</javac.lint>
     <errorprone.args>-XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:ParameterName:ERROR</errorprone.args>
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:UnannotatedSubPackages=io.tidemark.wire.sbe</nullaway.args>
@@ -424,6 +428,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
@@ -496,7 +505,9 @@
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+              <test.halt.seconds>${test.halt.seconds}</test.halt.seconds>
             </systemPropertyVariables>
+            <additionalClasspathElements>${test.watchdog}/resources</additionalClasspathElements>
             <forkedProcessTimeoutInSeconds>${test.fork.seconds}</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
@@ -532,6 +543,10 @@
             <id>default-testCompile</id>
             <configuration>
               <useModulePath>false</useModulePath>
+              <compileSourceRoots>
+                <root>${project.build.testSourceDirectory}</root>
+                <root>${test.watchdog}/java</root>
+              </compileSourceRoots>
             </configuration>
           </execution>
         </executions>
@@ -546,7 +561,9 @@
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+            <test.halt.seconds>${test.halt.seconds}</test.halt.seconds>
           </systemPropertyVariables>
+          <additionalClasspathElements>${test.watchdog}/resources</additionalClasspathElements>
           <forkedProcessTimeoutInSeconds>${test.fork.seconds}</forkedProcessTimeoutInSeconds>
         </configuration>
         <executions>
@@ -740,6 +757,7 @@
                 <includes>
                   <include>src/main/java/**/*.java</include>
                   <include>src/test/java/**/*.java</include>
+                  <include>testing/watchdog/java/**/*.java</include>
                 </includes>
                 <palantirJavaFormat>
                   <version>2.103.0</version>

@@ -124,9 +124,10 @@
               <goal>test-jar</goal>
             </goals>
             <configuration>
-              <!-- Other modules have a configuration of their own on the class path. -->
+              <!-- Other modules have their own copies on the class path. -->
               <excludes>
                 <exclude>logback-test.xml</exclude>
+                <exclude>io/tidemark/watchdog/**</exclude>
               </excludes>
             </configuration>
           </execution>

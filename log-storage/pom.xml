@@ -120,6 +120,12 @@
             <goals>
               <goal>test-jar</goal>
             </goals>
+            <configuration>
+              <!-- Other modules have their own copy on the class path. -->
+              <excludes>
+                <exclude>io/tidemark/watchdog/**</exclude>
+              </excludes>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,7 @@ class BoundedMemoryTest {
     }
 
     @Test
+    @Timeout(600)
     void shouldServeABystanderWhileEachLoadExceedsItsLimit() throws IOException {
         String command = "broker --id 1 --coordination local: --kafka-port 0 --http 127.0.0.1:0 --exit-with-parent";
         ChildProcess broker = start("broker", MeasuredMain.class, command, "--data", directory + "/data");
