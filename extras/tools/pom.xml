@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.tidemark</groupId>
     <artifactId>tidemark-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tidemark-tools</artifactId>
@@ -287,7 +287,35 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Once the jars are complete, tells the launcher when their build began and which modules it had. -->
+        <!-- Writes the commit for the version option. Without Git, the resource keeps what git archive put there. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <execution>
+            <id>commit</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target xmlns:if="ant:if">
+                <exec executable="git" failifexecutionfails="false" outputproperty="head" errorproperty="ignored"
+                      resultproperty="status">
+                  <arg value="--git-dir=${project.basedir}/../../.git"/>
+                  <arg line="rev-parse HEAD"/>
+                </exec>
+                <condition property="known">
+                  <equals arg1="${status}" arg2="0"/>
+                </condition>
+                <echo if:set="known" file="${project.build.outputDirectory}/io/tidemark/tools/commit.properties"
+                      message="commit=${head}"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Once the jars are complete, tells the launcher when their build began, its modules and the jar to run. -->
         <artifactId>maven-resources-plugin</artifactId>
         <executions>
           <execution>

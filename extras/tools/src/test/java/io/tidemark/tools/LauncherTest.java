@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -155,6 +156,18 @@ class LauncherTest {
                         + project.toRealPath().resolve("extras/tools/target/tidemark-tools-1.jar")
                         + " io.tidemark.tools.Tidemark topic list\n",
                 second.output());
+    }
+
+    @Test
+    void shouldRunTheJarOfTheLastBuildAmongSeveralVersions() throws Exception {
+        packageWithMaven(MODULES);
+        source("extras/tools/target/tidemark-tools-2.jar");
+        Files.writeString(
+                project.resolve("extras/tools/target/last-build"), "tidemark-tools-2.jar\n", StandardOpenOption.APPEND);
+
+        Launched run = launch(project.resolve("tidemark"), Map.of());
+
+        assertTrue(run.output().contains("/tidemark-tools-2.jar "), run.output());
     }
 
     // A source that was edited since is built.
