@@ -224,7 +224,10 @@ class CommandErrorsTest {
         }
         CommandRun version = CommandRun.of("--version");
         assertEquals(0, version.exitCode());
-        assertTrue(version.out().matches("tidemark \\d+\\.\\d+\\.\\d+\\S*\\Rjava .*\\R"), version.describe());
+        assertTrue(
+                version.out()
+                        .matches("tidemark \\d+\\.\\d+\\.\\d+\\S*\\Rjava .*\\Rcommit (\\p{XDigit}{7,8}|unknown)\\R"),
+                version.describe());
     }
 
     private static void assertUsage(String expected, String... args) {

@@ -217,6 +217,7 @@ final class PackagingIT {
         String version = run(List.of(cli.toString(), "--version"));
 
         assertTrue(version.contains(VERSION), version);
+        assertTrue(version.contains("\ncommit "), version);
         run(List.of(cli.toString(), "demo", "--coordination", "local", "--records", "1000", "--kill", "none"));
     }
 
