@@ -29,7 +29,7 @@ record RequestTargets(
         FailureDetector detector,
         ClusterThrottle clusterThrottle)
         implements ControlRequests.Host {
-    /** Far above the ids that the first release counted up from 0. */
+    /** Far above the ids that release 0.1 counted up from 0. */
     private static final long PRODUCER_ID_MIN = 1L << 61;
 
     @Override

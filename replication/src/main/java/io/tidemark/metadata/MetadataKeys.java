@@ -41,7 +41,7 @@ public final class MetadataKeys {
     public static final Key REASSIGN_PARTITIONS = ADMIN.child("reassign_partitions");
     /** Deleted once the requested elections are complete. */
     public static final Key PREFERRED_REPLICA_ELECTION = ADMIN.child("preferred_replica_election");
-    /** The next producer id for brokers of the first release. Later brokers draw random ids. */
+    /** The next producer id for brokers of release 0.1. Later brokers draw random ids. */
     public static final Key PRODUCER_IDS = Key.of("/producer_ids");
 
     private static final String TOPIC = "topic";

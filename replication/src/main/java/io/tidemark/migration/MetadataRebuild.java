@@ -19,7 +19,7 @@ import org.agrona.concurrent.SystemEpochClock;
  * }</pre>
  *
  * <p>For each partition, only the replicas with the most complete log enter the ISR. Settings and assignments come from
- * the newest copy in the directories or the store. Directories of the first release have no such copy: their topics get
+ * the newest copy in the directories or the store. Directories of release 0.1 have no such copy: their topics get
  * unlimited retention, and without a store a broker that was left out cannot be detected. A topic that was deleted
  * while one of its brokers was down returns, unless the store has its tombstone.
  */

@@ -3,7 +3,7 @@ package io.tidemark.wire;
 import java.util.UUID;
 
 /**
- * The internal topic that stores consumer groups. It is recognized by its id, because the first release let users
+ * The internal topic that stores consumer groups. It is recognized by its id, because release 0.1 let users
  * create topics of any name.
  */
 public final class GroupsTopic {

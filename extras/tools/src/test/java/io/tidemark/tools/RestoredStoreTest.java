@@ -147,7 +147,7 @@ class RestoredStoreTest {
             backUp();
             assertEquals(0, send(broker, "old"));
         }
-        // Without the file the restore goes undetected, as with a directory of the first release.
+        // Without the file the restore goes undetected, as with a directory of release 0.1.
         Files.delete(root.resolve("b1/tidemark.metadata-checkpoint"));
         uri = "local:" + root.resolve("backup");
 

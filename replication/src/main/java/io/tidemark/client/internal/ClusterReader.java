@@ -43,7 +43,7 @@ public final class ClusterReader {
     private record Listed(String group, boolean isEmpty, CoordinatorRoute route) {}
 
     /**
-     * Values under the keys of their partitions. Log start offsets of 0 are left out. Brokers of the first release
+     * Values under the keys of their partitions. Log start offsets of 0 are left out. Brokers of release 0.1
      * report no replica lag.
      */
     public record Progress<K>(Map<K, Long> logStarts, Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {}

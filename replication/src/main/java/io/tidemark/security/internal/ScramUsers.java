@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 /**
  * The content of a credentials file. Immutable. Errors never quote a line, which might hold a password by mistake.
  *
- * <p>A user's SHA-512 keys are on a line that the second release reads as a comment. That release leaves the line in
+ * <p>A user's SHA-512 keys are on a line that release 0.2 reads as a comment. That release leaves the line in
  * place when it changes the password or removes the user, so the keys count only if they have the salt of the user's
  * SHA-256 keys.
  */

@@ -37,7 +37,7 @@ class MechanismsTest {
     }
 
     @Test
-    void shouldWriteSha512KeysOnALineThatTheSecondReleaseIgnores() {
+    void shouldWriteSha512KeysOnALineThatRelease02Ignores() {
         assertTrue(acceptsSha512(CURRENT));
         assertTrue(acceptsSha512(CURRENT.replace("\n", " \r\n")));
         assertFalse(users(CURRENT).lacksKeys("zoë", SHA_512));
@@ -46,7 +46,7 @@ class MechanismsTest {
     }
 
     @Test
-    void shouldIgnoreSha512KeysThatTheSecondReleaseLeftBehind() {
+    void shouldIgnoreSha512KeysThatRelease02LeftBehind() {
         String changed = RELEASED.replaceAll("zoë .*", "zoë ").strip() + " "
                 + ScramVerifier.of(SHA_256, new char[] {'x'}, new byte[ScramVerifier.SALT_BYTES])
                         .encode() + "\n" + SHA_512_LINE;
