@@ -1,0 +1,56 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+    inputs:
+      long:
+        description: Run ./verify --long
+        type: boolean
+        default: false
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  verify:
+    runs-on: ubuntu-latest
+    # As root on Debian, ./verify installs what it needs, and the tests that mount file systems can run.
+    container:
+      image: debian:12
+      options: --init --privileged --shm-size=8g
+    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.long) && 360 || 60 }}
+    env:
+      LANG: C.UTF-8
+      DEBIAN_FRONTEND: noninteractive
+    steps:
+      - name: Install Git and the programs that tests call
+        run: |
+          apt-get -qq update
+          apt-get -qq -y install ca-certificates git procps
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          # --long builds the previous release from its commit.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: /root/.m2/repository
+          key: maven-${{ hashFiles('**/pom.xml') }}
+          restore-keys: maven-
+      - run: .ci/run ${{ (github.event_name == 'schedule' || inputs.long) && '--long' || '' }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-reports
+          path: '**/target/*-reports/'
+          retention-days: 14
