@@ -441,13 +441,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>net.jqwik</groupId>
-      <artifactId>jqwik</artifactId>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -669,6 +669,20 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <id>long</id>
+      <activation>
+        <property>
+          <name>tidemark.long</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <test.timeout>2h</test.timeout>
+        <test.halt.seconds>7500</test.halt.seconds>
+        <test.fork.seconds>14400</test.fork.seconds>
+      </properties>
     </profile>
     <profile>
       <!-- Compiles again what the test option of ./verify compiled without the linters. That leaves the marker. -->

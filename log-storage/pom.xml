@@ -69,6 +69,19 @@
         </dependency>
       </dependencies>
     </profile>
+    <profile>
+      <id>long</id>
+      <activation>
+        <property>
+          <name>tidemark.long</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <windows.tags>windows</windows.tags>
+        <windows.crash.steps>1</windows.crash.steps>
+      </properties>
+    </profile>
   </profiles>
   <build>
     <plugins>

@@ -20,6 +20,8 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <mirror-maker.version>4.3.2</mirror-maker.version>
     <old-clients.skip>${invoker.skip}</old-clients.skip>
+    <!-- The gate runs the oldest and the newest client. -->
+    <middle-client.skip>true</middle-client.skip>
   </properties>
   <dependencies>
     <dependency>
@@ -90,6 +92,20 @@
       </exclusions>
     </dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <id>long</id>
+      <activation>
+        <property>
+          <name>tidemark.long</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <middle-client.skip>${old-clients.skip}</middle-client.skip>
+      </properties>
+    </profile>
+  </profiles>
   <build>
     <plugins>
       <plugin>
@@ -172,7 +188,7 @@
             </goals>
             <configuration>
               <test>JavaClientIT</test>
-              <skipITs>${old-clients.skip}</skipITs>
+              <skipITs>${middle-client.skip}</skipITs>
               <reportNameSuffix>3.9.2</reportNameSuffix>
               <classpathDependencyExcludes>org.apache.kafka:*</classpathDependencyExcludes>
               <additionalClasspathDependencies>

@@ -28,6 +28,11 @@ interface FaultContract extends ContractCase {
     /** How often case 41 restarts the service. */
     int RESTARTS = 20;
 
+    /** How often the service restarts under a watch. */
+    default int restarts() {
+        return RESTARTS;
+    }
+
     // Case 28: an outage longer than the TTL ends the session, even if the service retains it.
     @Test
     default void shouldNeverBeValidAfterALongOutage() {
@@ -125,7 +130,7 @@ interface FaultContract extends ContractCase {
         WatchView view = new WatchView();
         Watch watch = watcher.watch(Key.of("/w"), view);
         Await.done(watch.ready());
-        for (int i = 0; i < RESTARTS; i++) {
+        for (int i = 0; i < restarts(); i++) {
             String path = "/w/" + i;
             Txn before = Txn.builder().create(Key.of(path + "/a"), bytes("a")).build();
             CompletionStage<TxnResult> inFlight = writer.commit(before);

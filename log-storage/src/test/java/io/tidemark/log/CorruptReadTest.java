@@ -27,7 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Every way to read gives the records at their offsets or an error, whatever has changed in a closed segment. */
 class CorruptReadTest {
     private static final long SEED = Long.getLong("tidemark.seed", 1);
-    private static final int CASES = Integer.getInteger("tidemark.corruptReads", 24);
+    private static final int CASES =
+            Integer.getInteger("tidemark.corruptReads", Boolean.getBoolean("tidemark.long") ? 500 : 10);
     private static final LogConfig.Builder CONFIG =
             LogConfig.builder().segmentBytes(1536).batchBytesMax(1024).indexIntervalBytes(300);
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CrashTest {
     private static final String SEED = "tidemark.crash.seed";
 
-    private static final String WHOLE = "tidemark.crash.whole";
+    private static final String WHOLE = "tidemark.long";
 
     private final long seed = Long.getLong(SEED, 20_261_201L);
 
@@ -159,7 +159,7 @@ class CrashTest {
     }
 
     // D-01: recovery itself may be stopped at any of its steps: at some of them, by the seed, or at each with
-    // -Dtidemark.crash.whole=true (tens of thousands, a minute).
+    // -Dtidemark.long=true (tens of thousands, a minute).
     @ParameterizedTest
     @EnumSource
     void shouldRecoverFromACrashAtEveryStepOfEveryRecovery(LogDurability durability) {

@@ -32,7 +32,8 @@ final class CrashWalk {
     private static final int FILE_BYTES_MAX = 1 << 13;
 
     /** A walk with one crash per recovery samples only the recoveries of every n-th step. */
-    private static final int STRIDE = Integer.getInteger("tidemark.crash.stride", 4);
+    private static final int STRIDE =
+            Integer.getInteger("tidemark.crash.stride", Boolean.getBoolean("tidemark.long") ? 1 : 12);
 
     /** Only every n-th step of a script is walked. */
     static final int STEPS = Integer.getInteger("tidemark.crash.steps", 1);

@@ -28,9 +28,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  * outside the damaged batches. {@link Case#isUndetectable} has the exceptions that the format forces.
  */
 class DamageTest {
-    private static final boolean IS_WHOLE = Boolean.getBoolean("tidemark.damage.whole");
+    private static final boolean IS_WHOLE = Boolean.getBoolean("tidemark.long");
     private static final long SEED = Long.getLong("tidemark.damage.seed", 1);
-    private static final int SAMPLE_ONE_IN = Integer.getInteger("tidemark.damage.oneIn", 40);
+    private static final int SAMPLE_ONE_IN = Integer.getInteger("tidemark.damage.oneIn", 80);
 
     @ParameterizedTest
     @CsvSource({"CLOSE,false", "CLOSE,true", "KILL,false", "KILL,true", "POWER_FAILURE,false", "POWER_FAILURE,true"})

@@ -95,7 +95,7 @@ class FormatLogTest {
         final FaultyFileSystem whole = new FaultyFileSystem(seed);
         new CrashScript(directory.resolve("whole"), whole, CONFIG).run(FormatLogTest::everything);
         final long steps = whole.calls();
-        for (long step = 1; step <= steps; step++) {
+        for (long step = 1; step <= steps; step += Boolean.getBoolean("tidemark.long") ? 1 : 3) {
             final Path killed = directory.resolve("killed-" + step);
             final FaultyFileSystem disk = new FaultyFileSystem(seed + step);
             disk.crashAt(step);

@@ -52,7 +52,9 @@ class InjectedErrorTest {
 
     static LongStream seeds() {
         final Long seed = Long.getLong("log.errors.seed");
-        return seed == null ? LongStream.range(0, Long.getLong("log.errors.seeds", 24)) : LongStream.of(seed);
+        return seed == null
+                ? LongStream.range(0, Long.getLong("log.errors.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 24))
+                : LongStream.of(seed);
     }
 
     private Log open(CleanupPolicy policy) throws Exception {

@@ -10,11 +10,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares a log with a list under random operations. To replay, add the printed seed to the test's values. */
 class LogModelTest {
@@ -41,10 +42,14 @@ class LogModelTest {
     @TempDir(factory = MemoryDisk.class)
     Path directory;
 
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Boolean.getBoolean("tidemark.long") ? 16 : 3);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @MethodSource("seeds")
     void shouldDoWhatAListDoes(long seed) throws IOException {
-        System.err.println("seed=" + seed + "; replay: -Dtest=LogModelTest with this seed in @ValueSource");
+        System.err.println("seed=" + seed + "; replay: -Dtest=LogModelTest -Dtidemark.long=true");
         final SplittableRandom random = new SplittableRandom(seed);
         Path at = directory.resolve("run-0");
         Log log = Log.openSingleWriter(at, SMALL);

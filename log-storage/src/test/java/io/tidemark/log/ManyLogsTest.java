@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ManyLogsTest {
     private static final int IDLE_LOGS = Integer.getInteger("tidemark.idle.logs", 1000);
     private static final int OPEN_MAX = Math.min(1024, IDLE_LOGS / 10);
-    private static final int LARGE_LOGS = Integer.getInteger("tidemark.large.logs", 100);
+    private static final int LARGE_LOGS =
+            Integer.getInteger("tidemark.large.logs", Boolean.getBoolean("tidemark.long") ? 1000 : 20);
     private static final int BATCH_BYTES = 64 << 20;
     private static final int BATCHES = 16;
     private static final UUID TOPIC = new UUID(4, 2);

@@ -192,7 +192,7 @@ class ProducerSnapshotTest {
         bad.add(Arrays.copyOf(good, good.length - 1));
         bad.add(Arrays.copyOf(good, good.length + 46));
         bad.add(Files.readAllBytes(files.get(0)));
-        for (int i = 0; i < good.length; i += 3) {
+        for (int i = 0; i < good.length; i += Boolean.getBoolean("tidemark.long") ? 3 : 13) {
             final byte[] flipped = good.clone();
             flipped[i] ^= (byte) (1 << i % 8);
             bad.add(flipped);

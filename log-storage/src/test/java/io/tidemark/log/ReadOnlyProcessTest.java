@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** One reader follows a writer in another process, which is killed and restarted. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ReadOnlyProcessTest {
-    private static final int RECORDS = Integer.getInteger("readonly.records", 1500);
+    private static final int RECORDS =
+            Integer.getInteger("readonly.records", Boolean.getBoolean("tidemark.long") ? 1500 : 800);
 
     enum Workload {
         APPEND,

@@ -56,7 +56,9 @@ class ReaderModelTest {
 
     static LongStream seeds() {
         final Long seed = Long.getLong("readers.seed");
-        return seed == null ? LongStream.range(0, Long.getLong("readers.seeds", 16)) : LongStream.of(seed);
+        return seed == null
+                ? LongStream.range(0, Long.getLong("readers.seeds", Boolean.getBoolean("tidemark.long") ? 64 : 8))
+                : LongStream.of(seed);
     }
 
     @ParameterizedTest

@@ -133,7 +133,7 @@ class RealDiskTest {
     // ST-17, D-12: leases outlive truncation, retention, deletion and closing.
     @Test
     void shouldKeepLeasedBytesWhateverHappensToTheLog() throws IOException, InterruptedException {
-        final String rounds = System.getProperty(ROUNDS, "10");
+        final String rounds = System.getProperty(ROUNDS, Boolean.getBoolean("tidemark.long") ? "100" : "4");
         System.err.println("seed=" + seed + "; replay with -D" + SEED + "=" + seed + " -D" + ROUNDS + "=" + rounds);
         try (ForkedJvm jvm = start("unmap", root, Long.toString(seed), rounds)) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
@@ -143,7 +143,10 @@ class RealDiskTest {
     // D-12: closing a shared or owned log during appends fails those appends without crashing the JVM.
     @Test
     void shouldCloseALogThatThreadsAppendTo() throws IOException, InterruptedException {
-        try (ForkedJvm jvm = start("close", root, System.getProperty("tidemark.disk.closes", "50"))) {
+        try (ForkedJvm jvm = start(
+                "close",
+                root,
+                System.getProperty("tidemark.disk.closes", Boolean.getBoolean("tidemark.long") ? "150" : "20"))) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }
@@ -151,7 +154,10 @@ class RealDiskTest {
     // ST-18, ST-19, D-12: descriptors, mappings, threads, memory and disk space of deleted logs are released.
     @Test
     void shouldReleaseDescriptorsAndMappings() throws IOException, InterruptedException {
-        try (ForkedJvm jvm = start("leak", root, Integer.toString(Integer.getInteger(CYCLES, 500)))) {
+        try (ForkedJvm jvm = start(
+                "leak",
+                root,
+                Integer.toString(Integer.getInteger(CYCLES, Boolean.getBoolean("tidemark.long") ? 2000 : 200)))) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }

@@ -54,7 +54,7 @@ class SalvageTest {
         final Map<Long, String> expected = salvageAndRead(sample, sample.diskWith(files));
         assertTrue(expected.size() > 15, expected.toString());
 
-        for (int step = 1; ; step += Boolean.getBoolean("tidemark.damage.whole") ? 1 : 3) {
+        for (int step = 1; ; step += Boolean.getBoolean("tidemark.long") ? 1 : 3) {
             final FaultyFileSystem disk = sample.diskWith(files);
             disk.crashAt(step);
             try {
@@ -111,7 +111,7 @@ class SalvageTest {
         final SplittableRandom random = new SplittableRandom(seed);
         final SampleLog sample = new SampleLog(stop, false, false);
         final List<Batch> batches = sample.batches();
-        for (int round = Boolean.getBoolean("tidemark.damage.whole") ? 5000 : 50; round > 0; round--) {
+        for (int round = Boolean.getBoolean("tidemark.long") ? 5000 : 50; round > 0; round--) {
             final Map<String, byte[]> files = new TreeMap<>(sample.files);
             final Map<Long, String> intact = new TreeMap<>(sample.records);
             for (int n = random.nextInt(1, 4); n > 0; n--) {

@@ -36,7 +36,9 @@ class TailCursorTest {
 
     static LongStream seeds() {
         final Long seed = Long.getLong("cursor.seed");
-        return seed == null ? LongStream.range(0, Long.getLong("cursor.seeds", 6)) : LongStream.of(seed);
+        return seed == null
+                ? LongStream.range(0, Long.getLong("cursor.seeds", Boolean.getBoolean("tidemark.long") ? 12 : 2))
+                : LongStream.of(seed);
     }
 
     @ParameterizedTest

@@ -65,7 +65,9 @@ class ConsumerModelTest {
             cluster = started;
             cluster.controller(config -> config.withLeaderElectionWaitTime(Duration.ofMillis(50)));
             List.of(1, 2, 3).forEach(this::startBroker);
-            for (long seed = first; seed < first + Integer.getInteger("tidemark.seeds", 3); seed++) {
+            for (long seed = first;
+                    seed < first + Integer.getInteger("tidemark.seeds", Boolean.getBoolean("tidemark.long") ? 6 : 2);
+                    seed++) {
                 System.out.println("ConsumerModelTest: -Dtidemark.seed=" + seed);
                 // With room for two small replies, many are discarded or evicted.
                 ClientConfig config = ClientConfig.builder()

@@ -39,10 +39,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Corrupt segments on real brokers. {@code -Dtidemark.corruption.all=true} tries every kind in every situation. */
+/** Corrupt segments on real brokers. {@code -Dtidemark.long=true} tries every kind in every situation. */
 @Timeout(120)
 final class CorruptReplicaTest {
-    private static final String PROPERTY = "tidemark.corruption.all";
+    private static final String PROPERTY = "tidemark.long";
     private static final boolean ALL = Boolean.getBoolean(PROPERTY);
     private static final int PER_SEGMENT = 4;
     private static final int RECORDS = 3 * PER_SEGMENT + 2;

@@ -51,7 +51,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(120)
 class InjectedErrorTest {
     private static final long FIRST_SEED = Long.getLong("tidemark.errors.seed", 1);
-    private static final int SEEDS = Integer.getInteger("tidemark.errors.seeds", 1);
+    private static final int SEEDS =
+            Integer.getInteger("tidemark.errors.seeds", Boolean.getBoolean("tidemark.long") ? 10 : 1);
 
     /** Whether a broker keeps running after an error on one of its threads. */
     private enum Survives {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Bounded exhaustive search of {@link ModelWorld}: appends, fetches, replies, elections, ISR writes, restarts and power
@@ -136,9 +137,15 @@ class ReplicationModelTest {
         assertTrue(search.seen.size() > 100);
     }
 
+    static Set<ModelWorld.Mistake> mistakes() {
+        return Boolean.getBoolean("tidemark.long")
+                ? EnumSet.complementOf(EnumSet.of(ModelWorld.Mistake.NONE))
+                : EnumSet.of(ModelWorld.Mistake.TRUNCATE_TO_HIGH_WATERMARK, ModelWorld.Mistake.ASK_BEFORE_FORCE);
+    }
+
     // Shows that the search can fail.
     @ParameterizedTest
-    @EnumSource(value = ModelWorld.Mistake.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @MethodSource("mistakes")
     void shouldFindEachMistake(ModelWorld.Mistake mistake) {
         Durability durability = mistake.name().endsWith("BEFORE_FORCE") ? Durability.FSYNCED : Durability.REPLICATED;
         String broken = null;

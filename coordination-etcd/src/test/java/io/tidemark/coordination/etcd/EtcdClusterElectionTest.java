@@ -7,9 +7,11 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The election contract on a shared three-member cluster. */
+@EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdClusterElectionTest extends ElectionSuite {
     private EtcdCluster ensemble;

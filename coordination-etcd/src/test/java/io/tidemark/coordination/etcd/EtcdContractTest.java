@@ -27,6 +27,16 @@ class EtcdContractTest extends CoordinationContract implements IdleContract, Hos
     }
 
     @Override
+    public int losses() {
+        return Boolean.getBoolean("tidemark.long") ? LOSSES : 20;
+    }
+
+    @Override
+    public int restarts() {
+        return Boolean.getBoolean("tidemark.long") ? RESTARTS : 4;
+    }
+
+    @Override
     protected CoordinationFixture openFixture() {
         return new EtcdFixture(servers, guardedDirectory);
     }

@@ -13,6 +13,16 @@ class ZkContractTest extends CoordinationContract implements IdleContract, HostS
     Path directory;
 
     @Override
+    public int losses() {
+        return Boolean.getBoolean("tidemark.long") ? LOSSES : 20;
+    }
+
+    @Override
+    public int restarts() {
+        return Boolean.getBoolean("tidemark.long") ? RESTARTS : 4;
+    }
+
+    @Override
     protected CoordinationFixture openFixture() {
         return new ZkFixture(directory);
     }

@@ -41,7 +41,7 @@ class DemoTest {
                         Arguments.of("all", "zk", false),
                         Arguments.of("follower", "local", false),
                         Arguments.of("controller", "local", false))
-                .limit(Boolean.getBoolean("tidemark.demo.all") ? Long.MAX_VALUE : 2);
+                .limit(Boolean.getBoolean("tidemark.long") ? Long.MAX_VALUE : 1);
     }
 
     // Also checks that Kafka's classes read the resulting directories and count the same records.

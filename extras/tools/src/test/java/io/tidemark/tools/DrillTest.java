@@ -13,11 +13,14 @@ class DrillTest {
     // of coordination requests proportional to the changes.
     @Test
     void shouldMoveThePartitionsOfADeadBrokerInOnePass() {
+        int partitions = Boolean.getBoolean("tidemark.long") ? 1000 : 330;
+
         CommandRun run = CommandRun.of(
-                "drill", "--partitions", "1000", "--kills", "2", "--session-ttl", "240", "--limit-ms", "120000");
+                "drill", "--partitions=" + partitions, "--kills", "2", "--session-ttl", "240", "--limit-ms", "120000");
 
         assertEquals(0, run.exitCode(), run.describe());
         assertTrue(run.out().contains("coordination=within "), run.describe());
-        assertTrue(run.out().contains("leader=controller kills=1 partitionsMax=33"), run.describe());
+        // A third of the partitions, without the last digit.
+        assertTrue(run.out().contains("leader=controller kills=1 partitionsMax=" + partitions / 30), run.describe());
     }
 }

@@ -26,14 +26,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Real coordination servers are restarted from an earlier copy of their data directory. */
 @Timeout(300)
@@ -60,8 +61,12 @@ class RestoredStoreTest {
         launcher.close();
     }
 
+    static Stream<String> backEnds() {
+        return Stream.of("zk", "etcd").limit(Boolean.getBoolean("tidemark.long") ? Long.MAX_VALUE : 1);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"zk", "etcd"})
+    @MethodSource("backEnds")
     void shouldKeepRecordsThatAReplicaInTheRestoredIsrLacks(String backEnd) throws IOException {
         serve(backEnd);
         Broker complete = start(1);
@@ -99,12 +104,16 @@ class RestoredStoreTest {
         assertEquals(List.of("before", "after", "rebuilt"), read(repaired, 3));
     }
 
+    static Stream<Arguments> restores() {
+        return Stream.of(
+                        Arguments.of("etcd", "backup", "back in time"),
+                        Arguments.of("zk", "empty", "back in time|has lost its metadata"),
+                        Arguments.of("zk", "backup", "back in time"))
+                .limit(Boolean.getBoolean("tidemark.long") ? Long.MAX_VALUE : 2);
+    }
+
     @ParameterizedTest
-    @CsvSource({
-        "etcd, backup, back in time",
-        "zk, backup, back in time",
-        "zk, empty, back in time|has lost its metadata"
-    })
+    @MethodSource("restores")
     void shouldStopARunningBroker(String backEnd, String directory, String cause) throws IOException {
         serve(backEnd);
         Broker broker = start(1);

@@ -23,7 +23,7 @@ class SoakTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.move.all", matches = "true")
+    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
     void shouldPassOnAnEmbeddedEnsembleWhoseMembersLoseTheirData() {
         CommandRun run = CommandRun.of(
                 "soak", "--coordination=embedded", "--minutes=2", "--faults=restore,empty-member,replace-member,kill");

@@ -36,6 +36,8 @@ final class TerminalUseTest {
         broker = Broker.start(BrokerConfig.builder()
                 .brokerId(1)
                 .lanes(1)
+                // A dump reads the whole of an active segment.
+                .segmentBytes(32 << 20)
                 .dataDirectory(directory.resolve("data"))
                 .coordination("local:")
                 .build());

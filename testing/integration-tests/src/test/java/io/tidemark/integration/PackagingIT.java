@@ -105,7 +105,7 @@ final class PackagingIT {
     /** Boot 3 comes first, because it is the only host with Netty 4.1, and other tests start Boot 4. */
     static Stream<Arguments> springBootHosts() {
         return Stream.of(Arguments.of("boot3", "4.1."), Arguments.of("boot4", "4.2."))
-                .limit(Boolean.getBoolean("tidemark.boot.all") ? Long.MAX_VALUE : 1);
+                .limit(Boolean.getBoolean("tidemark.long") ? Long.MAX_VALUE : 1);
     }
 
     @ParameterizedTest
@@ -339,6 +339,7 @@ final class PackagingIT {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         builder.environment().put("JAVA_HOME", JDK);
+        builder.environment().put("TIDEMARK_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
         Process process = builder.start();
         try {
             boolean ended = process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS);

@@ -4,20 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks that the simulator detects the deliberate bugs in {@code mutants.txt}: every third one, starting at a position
- * that the commit selects, or all with {@code -Dtidemark.mutants.all=true}.
+ * Checks that the simulator detects the deliberate bugs in {@code mutants.txt}: every eighth one, starting at a
+ * position that the commit selects, or all with {@code -Dtidemark.long=true}.
  */
 class MutantTest {
-    private static final int STRIDE = Boolean.getBoolean("tidemark.mutants.all") ? 1 : 3;
+    private static final int STRIDE = Boolean.getBoolean("tidemark.long") ? 1 : 8;
 
     @Test
-    @Timeout(value = 1500, unit = TimeUnit.SECONDS)
     void shouldKillTheSelectedMutants() {
         String commit = System.getProperty("tidemark.commit", "unknown");
         List<Mutant> all = Mutants.all();

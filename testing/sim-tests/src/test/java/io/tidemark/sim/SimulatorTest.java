@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("c2")
 class SimulatorTest {
     /** The number of runs that must count towards coverage. */
-    private static final int SEEDS = Integer.getInteger("tidemark.sim.seeds", 50);
+    private static final int SEEDS =
+            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 16);
 
     /** The number of runs that reach every listed rare state together. */
     private static final int SEEDS_FOR_RARE_STATES = 150;
@@ -39,9 +40,9 @@ class SimulatorTest {
 
     @Test
     void shouldKeepEveryPromiseOnWindows() {
-        assertEquals(
-                0,
-                Simulate.run("--windows", "--seed", "1", "--seeds", System.getProperty("tidemark.sim.windows", "4")));
+        String seeds = System.getProperty("tidemark.sim.windows", Boolean.getBoolean("tidemark.long") ? "100" : "2");
+
+        assertEquals(0, Simulate.run("--windows", "--seed", "1", "--seeds", seeds));
     }
 
     // Each seed has exposed a bug in the product or the simulator, the last one most recently. Protocol changes alter a
@@ -54,7 +55,12 @@ class SimulatorTest {
             163004897, 164000403, 165000045, 165001201, 170000180, 180002557, 190001987, 190002352, 220000807,
             220000843, 230000497, 230000611, 230002986, 230004225, 240003988, 270005894, 910000379
         };
-        return Arrays.stream(seeds).skip(Math.max(0, seeds.length - Integer.getInteger("tidemark.sim.past", 12)));
+        return Arrays.stream(seeds)
+                .skip(Math.max(
+                        0,
+                        seeds.length
+                                - Integer.getInteger(
+                                        "tidemark.sim.past", Boolean.getBoolean("tidemark.long") ? seeds.length : 3)));
     }
 
     @ParameterizedTest

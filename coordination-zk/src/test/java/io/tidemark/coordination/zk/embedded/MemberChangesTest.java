@@ -220,9 +220,9 @@ class MemberChangesTest {
     // Each replacement is abandoned at a random moment, at which random members restart, and is then repeated.
     @Test
     @Timeout(1800)
-    @EnabledIfSystemProperty(named = "tidemark.zk.replacements", matches = "\\d+")
+    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
     void shouldKeepEveryWriteThroughInterruptedReplacements() throws Exception {
-        int rounds = Integer.getInteger("tidemark.zk.replacements");
+        int rounds = Integer.getInteger("tidemark.zk.replacements", 20);
         long seed = Long.getLong("tidemark.seed", System.nanoTime());
         System.out.println("replay with -Dtidemark.seed=" + seed);
         Random random = new Random(seed);

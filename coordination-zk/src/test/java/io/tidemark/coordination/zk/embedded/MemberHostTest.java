@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members and their host: its JVM, and real file systems. The tests that mount one need root. */
 class MemberHostTest {
-    private static final String MOUNTS = "tidemark.disk.mounts";
+    private static final String MOUNTS = "tidemark.long";
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
 
     @TempDir

@@ -48,7 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(5_400)
 class LiveMoveFaultsTest {
     private static final long SEED = Long.getLong("tidemark.move.seed", 1);
-    private static final int CASES = Integer.getInteger("tidemark.move.cases", 1);
+    private static final int CASES =
+            Integer.getInteger("tidemark.move.cases", Boolean.getBoolean("tidemark.long") ? 100 : 1);
     private static final String ONLY = System.getProperty("tidemark.move.only", ".*");
     private static final int OFFLINE_PARTITIONS = Integer.getInteger("tidemark.move.partitions", 100);
     private static final int RECORDS_MAX = 2_000_000;

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Live moves into and out of ensembles that the brokers run themselves. */
 @Timeout(240)
 class EmbeddedMoveTest {
-    private static final String LONG = "tidemark.move.all";
+    private static final String LONG = "tidemark.long";
 
     private final Map<Integer, Broker> brokers = new ConcurrentSkipListMap<>();
     private final List<Integer> firstPorts = ports();
