@@ -6,9 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,17 +30,12 @@ class ActiveLogsTest {
     @BeforeEach
     void open() {
         final FileSystem memory = new MemoryFileSystem(CONFIG.segmentBytes());
-        final FileSystem limited = (FileSystem) Proxy.newProxyInstance(
-                FileSystem.class.getClassLoader(), new Class<?>[] {FileSystem.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("spareMappedFiles")) {
-                        return filesMax - writers();
-                    }
-                    try {
-                        return method.invoke(memory, arguments);
-                    } catch (final InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        final FileSystem limited = new ForwardingFileSystem(memory) {
+            @Override
+            public int spareMappedFiles() {
+                return filesMax - writers();
+            }
+        };
         final LogStoreConfig config =
                 LogStoreConfig.builder().activeWritersMax(80).writersMax(10).build();
         store = LogStore.open(Path.of("/data"), config, limited, () -> nowMs, () -> nowMs * 1_000_000);

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileHandle;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,20 +55,25 @@ class FlushInFlightTest {
     }
 
     /** Delegates calls, and runs an action before one of this thread's calls. */
-    private <T> T hooked(Class<T> type, T target) {
+    private FileSystem hooked(FileSystem below) {
         final Thread flushing = Thread.currentThread();
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (Thread.currentThread() == flushing && callsLeft >= 0 && callsLeft-- == 0) {
-                        meanwhile.run();
-                    }
-                    try {
-                        final Object result = method.invoke(target, arguments);
-                        return result instanceof FileHandle file ? hooked(FileHandle.class, file) : result;
-                    } catch (final InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                }));
+        final Runnable beforeCall = () -> {
+            if (Thread.currentThread() == flushing && callsLeft >= 0 && callsLeft-- == 0) {
+                meanwhile.run();
+            }
+        };
+        return new ForwardingFileSystem(below) {
+            @Override
+            protected Path translate(Path path) {
+                beforeCall.run();
+                return path;
+            }
+
+            @Override
+            public FileHandle open(Path path, OpenMode mode) throws IOException {
+                return new ForwardingFileHandle(super.open(path, mode), beforeCall);
+            }
+        };
     }
 
     private LogStore open(Path directory, FileSystem fileSystem) {
@@ -116,7 +121,7 @@ class FlushInFlightTest {
     private boolean isReached(Other other, int point) throws Exception {
         final Path directory = root.resolve(other + "-" + point);
         final FaultyFileSystem disk = new FaultyFileSystem();
-        final LogStore store = open(directory, hooked(FileSystem.class, disk));
+        final LogStore store = open(directory, hooked(disk));
         final Log log = store.openLog(ORDERS, TOPIC, SMALL);
         final Log users = store.openLog(USERS, TOPIC, SMALL);
         for (int i = 0; i < RECORDS; i++) {
@@ -171,7 +176,7 @@ class FlushInFlightTest {
     private boolean isReachedByMaintenance(int point) throws Exception {
         final Path directory = root.resolve("maintenance-" + point);
         final FaultyFileSystem disk = new FaultyFileSystem();
-        try (LogStore store = open(directory, hooked(FileSystem.class, disk))) {
+        try (LogStore store = open(directory, hooked(disk))) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
             for (int i = 0; i < RECORDS; i++) {
                 TestBatches.append(log, 1, "v" + i + "x".repeat(200));

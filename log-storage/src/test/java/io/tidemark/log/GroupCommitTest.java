@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileHandle;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +80,7 @@ class GroupCommitTest {
 
     @BeforeEach
     void open() {
-        store = open(root.resolve("data"), hooked(FileSystem.class, disk));
+        store = open(root.resolve("data"), hooked(disk));
         log = store.openLog(ORDERS, TOPIC, SMALL);
         TestBatches.append(log, 1, "first");
         log.flush();
@@ -252,19 +252,21 @@ class GroupCommitTest {
         }
     }
 
-    private <T> T hooked(Class<T> type, T target) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    try {
-                        final Object result = method.invoke(target, arguments);
-                        final Runnable hook = method.getName().equals("force") ? afterFsync.poll() : null;
+    private FileSystem hooked(FileSystem below) {
+        return new ForwardingFileSystem(below) {
+            @Override
+            public FileHandle open(Path path, OpenMode mode) throws IOException {
+                return new ForwardingFileHandle(super.open(path, mode)) {
+                    @Override
+                    public void force() throws IOException {
+                        super.force();
+                        final Runnable hook = afterFsync.poll();
                         if (hook != null) {
                             hook.run();
                         }
-                        return result instanceof FileHandle file ? hooked(FileHandle.class, file) : result;
-                    } catch (final InvocationTargetException e) {
-                        throw e.getCause();
                     }
-                }));
+                };
+            }
+        };
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,14 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,17 +59,15 @@ class ReaderSafetyTest {
 
     /** Runs an action once, before the next call that names a summary. */
     private static FileSystem beforeSummary(FileSystem below, AtomicReference<Callable<?>> action) {
-        return (FileSystem) Proxy.newProxyInstance(
-                FileSystem.class.getClassLoader(), new Class<?>[] {FileSystem.class}, (self, method, arguments) -> {
-                    if (arguments != null && arguments[0].toString().endsWith(".summary")) {
-                        action.getAndSet(() -> null).call();
-                    }
-                    try {
-                        return method.invoke(below, arguments);
-                    } catch (final InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        return new ForwardingFileSystem(below) {
+            @Override
+            protected Path translate(Path path) {
+                if (path.toString().endsWith(".summary")) {
+                    assertDoesNotThrow(action.getAndSet(() -> null)::call);
+                }
+                return path;
+            }
+        };
     }
 
     @ParameterizedTest

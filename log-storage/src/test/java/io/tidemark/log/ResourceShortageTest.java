@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
@@ -14,8 +15,6 @@ import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.FileInputStream;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -110,14 +109,12 @@ class ResourceShortageTest {
     }
 
     private static FileSystem copyOnWrite(FileSystem files) {
-        return (FileSystem) Proxy.newProxyInstance(
-                FileSystem.class.getClassLoader(), new Class<?>[] {FileSystem.class}, (proxy, method, arguments) -> {
-                    try {
-                        return method.getName().equals("isCopyOnWrite") ? true : method.invoke(files, arguments);
-                    } catch (final InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        return new ForwardingFileSystem(files) {
+            @Override
+            public boolean isCopyOnWrite(Path directory) {
+                return true;
+            }
+        };
     }
 
     @Test

@@ -1,15 +1,16 @@
 package io.tidemark.log;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -197,14 +198,12 @@ class UnusualDirectoriesTest {
     // F23: on a case-insensitive file system, a topic neither uses nor quarantines another topic's directory.
     @Test
     void shouldRejectANameThatTheFileSystemTakesForAnother() {
-        final FileSystem ignoringCase = (FileSystem) Proxy.newProxyInstance(
-                FileSystem.class.getClassLoader(), new Class<?>[] {FileSystem.class}, (proxy, method, arguments) -> {
-                    final Object[] given = arguments == null ? new Object[0] : arguments.clone();
-                    for (int i = 0; i < given.length; i++) {
-                        given[i] = given[i] instanceof Path path ? existing(path) : given[i];
-                    }
-                    return method.invoke(new SystemFileSystem(), given);
-                });
+        final FileSystem ignoringCase = new ForwardingFileSystem(new SystemFileSystem()) {
+            @Override
+            protected Path translate(Path path) {
+                return assertDoesNotThrow(() -> existing(path));
+            }
+        };
         try (LogStore store = LogStore.open(
                 directory,
                 LogStoreConfig.defaults(),

@@ -9,19 +9,17 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a file system with Windows's rules usable for logs. It forbids mappings, because a mapped file cannot be
  * truncated, replaced or deleted. It makes directories durable through the journal, and waits for other programs, such
  * as virus scanners, to close a file. Thread-safe.
  */
-public final class WindowsFileSystem implements FileSystem {
+public final class WindowsFileSystem extends ForwardingFileSystem {
     private static final Pattern SYNC_FILE = Pattern.compile("\\.sync-[0-9a-f-]{36}\\.tmp");
     private static final int WAIT_MS = 2000;
     /** A reader is denied access for a moment while a file is replaced, and always if it lacks the permission. */
@@ -37,6 +35,7 @@ public final class WindowsFileSystem implements FileSystem {
     private record Call(String action, Path path) {}
 
     private WindowsFileSystem(FileSystem raw) {
+        super(raw);
         this.raw = raw;
     }
 
@@ -45,11 +44,6 @@ public final class WindowsFileSystem implements FileSystem {
         return fileSystem.isWindows() && !(fileSystem instanceof WindowsFileSystem)
                 ? new WindowsFileSystem(fileSystem)
                 : fileSystem;
-    }
-
-    @Override
-    public boolean isWindows() {
-        return true;
     }
 
     @Override
@@ -201,95 +195,5 @@ public final class WindowsFileSystem implements FileSystem {
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    @Override
-    public boolean exists(Path path) {
-        return raw.exists(path);
-    }
-
-    @Override
-    public boolean isDirectory(Path path) {
-        return raw.isDirectory(path);
-    }
-
-    @Override
-    public boolean isSymbolicLink(Path path) {
-        return raw.isSymbolicLink(path);
-    }
-
-    @Override
-    public long sizeOf(Path path) throws IOException {
-        return raw.sizeOf(path);
-    }
-
-    @Override
-    public List<Path> list(Path directory) throws IOException {
-        return raw.list(directory);
-    }
-
-    @Override
-    public void createDirectories(Path directory) throws IOException {
-        raw.createDirectories(directory);
-    }
-
-    @Override
-    public String bootId() {
-        return raw.bootId();
-    }
-
-    @Override
-    public String mountId(Path directory) {
-        return raw.mountId(directory);
-    }
-
-    @Override
-    public @Nullable Object fileKey(Path path) throws IOException {
-        return raw.fileKey(path);
-    }
-
-    @Override
-    public boolean hasStableFileKeys(Path directory) {
-        return raw.hasStableFileKeys(directory);
-    }
-
-    @Override
-    public long lastModifiedMs(Path path) throws IOException {
-        return raw.lastModifiedMs(path);
-    }
-
-    @Override
-    public long statusChangedMs(Path path) {
-        return raw.statusChangedMs(path);
-    }
-
-    @Override
-    public void setLastModifiedMs(Path path, long timeMs) throws IOException {
-        raw.setLastModifiedMs(path, timeMs);
-    }
-
-    @Override
-    public long usableBytes(Path directory) throws IOException {
-        return raw.usableBytes(directory);
-    }
-
-    @Override
-    public long totalBytes(Path directory) throws IOException {
-        return raw.totalBytes(directory);
-    }
-
-    @Override
-    public UUID newId() {
-        return raw.newId();
-    }
-
-    @Override
-    public boolean isCopyOnWrite(Path directory) {
-        return raw.isCopyOnWrite(directory);
-    }
-
-    @Override
-    public int spareMappedFiles() {
-        return raw.spareMappedFiles();
     }
 }

@@ -2,20 +2,19 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.MappedFile;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the real file system and discards all changes except locking, to preview a recovery. Thread-safe. */
-public final class DryRunFileSystem implements FileSystem {
+public final class DryRunFileSystem extends ForwardingFileSystem {
     private final FileSystem real;
 
     public DryRunFileSystem(FileSystem real) {
+        super(real);
         this.real = real;
     }
 
@@ -23,31 +22,6 @@ public final class DryRunFileSystem implements FileSystem {
     public FileHandle open(Path path, OpenMode mode) throws IOException {
         final boolean isCreated = mode != OpenMode.READ && mode != OpenMode.WRITE && !real.exists(path);
         return new Unchanged(isCreated ? null : real.open(path, OpenMode.READ));
-    }
-
-    @Override
-    public boolean exists(Path path) {
-        return real.exists(path);
-    }
-
-    @Override
-    public boolean isSymbolicLink(Path path) {
-        return real.isSymbolicLink(path);
-    }
-
-    @Override
-    public boolean isDirectory(Path path) {
-        return real.isDirectory(path);
-    }
-
-    @Override
-    public long sizeOf(Path path) throws IOException {
-        return real.sizeOf(path);
-    }
-
-    @Override
-    public List<Path> list(Path directory) throws IOException {
-        return real.list(directory);
     }
 
     @Override
@@ -71,49 +45,14 @@ public final class DryRunFileSystem implements FileSystem {
     }
 
     @Override
-    public Closeable lock(Path path) throws IOException {
-        return real.lock(path);
-    }
-
-    @Override
-    public boolean canMap(Path directory) {
-        return real.canMap(directory);
-    }
-
-    @Override
-    public String bootId() {
-        return real.bootId();
-    }
-
-    @Override
-    public String mountId(Path directory) {
-        return real.mountId(directory);
+    public void setLastModifiedMs(Path path, long timeMs) {
+        // Discarded in a dry run.
     }
 
     /** A file that the dry run creates must not count as deleted. */
     @Override
     public Object fileKey(Path path) {
         return true;
-    }
-
-    @Override
-    public long lastModifiedMs(Path path) throws IOException {
-        return real.lastModifiedMs(path);
-    }
-
-    @Override
-    public long usableBytes(Path directory) throws IOException {
-        return real.usableBytes(directory);
-    }
-
-    @Override
-    public long totalBytes(Path directory) throws IOException {
-        return real.totalBytes(directory);
-    }
-
-    @Override
-    public UUID newId() {
-        return real.newId();
     }
 
     /** Discards writes. A file that the dry run creates has no real file and stays empty. */

@@ -1,15 +1,20 @@
 package io.tidemark.log.io;
 
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Wraps the real file system and counts segment bytes read other than through mappings. Thread-safe. */
 public final class CountingFileSystem {
     private final AtomicLong bytes = new AtomicLong();
-    private final FileSystem fileSystem = wrap(FileSystem.class, new SystemFileSystem(), false);
+    private final FileSystem fileSystem = new ForwardingFileSystem(new SystemFileSystem()) {
+        @Override
+        public FileHandle open(Path path, OpenMode mode) throws IOException {
+            final FileHandle file = super.open(path, mode);
+            return path.toString().endsWith(".log") ? counting(file) : file;
+        }
+    };
 
     public CountingFileSystem() {}
 
@@ -21,28 +26,14 @@ public final class CountingFileSystem {
         return bytes.get();
     }
 
-    private <T> T wrap(Class<T> type, T inner, boolean isSegment) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    final Object result = call(inner, method, arguments);
-                    if (result instanceof FileHandle handle) {
-                        return wrap(
-                                FileHandle.class,
-                                handle,
-                                ((Path) arguments[0]).toString().endsWith(".log"));
-                    }
-                    if (isSegment && method.getName().equals("read")) {
-                        bytes.addAndGet((int) result);
-                    }
-                    return result;
-                }));
-    }
-
-    private static Object call(Object inner, Method method, Object[] arguments) throws Throwable {
-        try {
-            return method.invoke(inner, arguments);
-        } catch (final InvocationTargetException e) {
-            throw e.getCause();
-        }
+    private FileHandle counting(FileHandle file) {
+        return new ForwardingFileHandle(file) {
+            @Override
+            public int read(ByteBuffer target, long position) throws IOException {
+                final int read = super.read(target, position);
+                bytes.addAndGet(read);
+                return read;
+            }
+        };
     }
 }

@@ -1,9 +1,8 @@
 package io.tidemark.log.io;
 
 import io.tidemark.log.io.FileSystem.OpenMode;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -32,36 +31,48 @@ public final class StalledFileSystem {
     }
 
     public FileSystem fileSystem() {
-        return proxy(FileSystem.class, (method, arguments) -> {
-            if (call == Call.CREATE && method.getName().equals("rename") && files.test((Path) arguments[1])) {
-                stall();
+        return new ForwardingFileSystem(below) {
+            @Override
+            public void rename(Path from, Path to) throws IOException {
+                stallIf(Call.CREATE, to);
+                super.rename(from, to);
             }
-            if (!method.getName().equals("open")) {
-                return invoke(below, method, arguments);
+
+            @Override
+            public FileHandle open(Path path, OpenMode mode) throws IOException {
+                if (call == Call.CREATE && mode.name().startsWith("CREATE") && !below.exists(path)) {
+                    stallIf(Call.CREATE, path);
+                }
+                return stalling(super.open(path, mode), path);
             }
-            final Path path = (Path) arguments[0];
-            final OpenMode mode = (OpenMode) arguments[1];
-            if (call == Call.CREATE && files.test(path) && mode.name().startsWith("CREATE") && !below.exists(path)) {
-                stall();
-            }
-            final FileHandle file = below.open(path, mode);
-            return call == Call.CREATE ? file : stalling(file, path);
-        });
+        };
     }
 
     private FileHandle stalling(FileHandle file, Path path) {
-        final String held = call == Call.FORCE ? "force" : "write";
-        return proxy(FileHandle.class, (method, arguments) -> {
-            if (method.getName().equals(held) && files.test(path)) {
-                stall();
+        return new ForwardingFileHandle(file) {
+            @Override
+            public void write(ByteBuffer source, long position) throws IOException {
+                stallIf(Call.WRITE, path);
+                super.write(source, position);
             }
-            return invoke(file, method, arguments);
-        });
+
+            @Override
+            public void force() throws IOException {
+                stallIf(Call.FORCE, path);
+                super.force();
+            }
+        };
     }
 
-    private void stall() throws InterruptedException {
-        stalled.countDown();
-        released.await();
+    private void stallIf(Call made, Path path) {
+        if (made == call && files.test(path)) {
+            stalled.countDown();
+            try {
+                released.await();
+            } catch (final InterruptedException e) {
+                throw new IllegalStateException("interrupted while blocked: file=" + path, e);
+            }
+        }
     }
 
     /** Waits until a call is blocked. */
@@ -74,25 +85,5 @@ public final class StalledFileSystem {
     /** Releases blocked and future calls. */
     public void release() {
         released.countDown();
-    }
-
-    @FunctionalInterface
-    private interface Action {
-        Object run(Method method, Object[] arguments) throws Throwable;
-    }
-
-    private static <T> T proxy(Class<T> type, Action action) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(),
-                new Class<?>[] {type},
-                (proxy, method, arguments) -> action.run(method, arguments == null ? new Object[0] : arguments)));
-    }
-
-    private static Object invoke(Object target, Method method, Object[] arguments) throws Throwable {
-        try {
-            return method.invoke(target, arguments);
-        } catch (final InvocationTargetException e) {
-            throw e.getTargetException();
-        }
     }
 }

@@ -1,23 +1,22 @@
 package io.tidemark.sim;
 
 import io.tidemark.log.io.FileHandle;
-import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A process's view of its disk: the faulty file system with seeded ids. It may be case-insensitive (F23), which affects
  * only log directories, because all other names are lower case. The store's probe does not notice that, so the
  * controller accepts colliding topics, as it does before such a broker joins, and the store must reject them.
  */
-final class SimDisk implements FileSystem {
+final class SimDisk extends ForwardingFileSystem {
     /** The year 2100, so that no clock jump makes a segment expire. */
     private static final long MODIFIED_MS = 4_102_444_800_000L;
 
@@ -29,6 +28,7 @@ final class SimDisk implements FileSystem {
     private final int restores;
 
     SimDisk(FaultyFileSystem disk, SplittableRandom random, boolean ignoresCase, Sometimes sometimes, int restores) {
+        super(disk);
         this.disk = disk;
         this.random = random;
         this.ignoresCase = ignoresCase;
@@ -37,14 +37,15 @@ final class SimDisk implements FileSystem {
     }
 
     /** Resolves a path to its existing spelling on a case-insensitive disk. */
-    private Path own(Path path) {
+    @Override
+    protected Path translate(Path path) {
         Path parent = path.getParent();
         if (!ignoresCase || parent == null || path.endsWith(".LOCK") || disk.exists(path)) {
             return path;
         }
         String name = String.valueOf(path.getFileName());
         String small = name.toLowerCase(Locale.ROOT);
-        Path dir = own(parent);
+        Path dir = translate(parent);
         Path other = dir.resolve(small.equals(name) ? name.toUpperCase(Locale.ROOT) : small);
         if (!disk.exists(other)) {
             return dir.resolve(name);
@@ -72,74 +73,14 @@ final class SimDisk implements FileSystem {
     }
 
     @Override
-    public FileHandle open(Path path, OpenMode mode) throws IOException {
-        return disk.open(own(path), mode);
-    }
-
-    @Override
-    public boolean exists(Path path) {
-        return disk.exists(own(path));
-    }
-
-    @Override
     public boolean isSymbolicLink(Path path) {
         return false;
     }
 
+    /** The simulator replaces files only while their broker is stopped. */
     @Override
-    public boolean isDirectory(Path path) {
-        return disk.isDirectory(own(path));
-    }
-
-    @Override
-    public long sizeOf(Path path) throws IOException {
-        return disk.sizeOf(own(path));
-    }
-
-    @Override
-    public List<Path> list(Path directory) throws IOException {
-        // The in-memory file system sorts by name, so this is deterministic.
-        return disk.list(own(directory));
-    }
-
-    @Override
-    public void createDirectories(Path directory) throws IOException {
-        disk.createDirectories(own(directory));
-    }
-
-    @Override
-    public void rename(Path from, Path to) throws IOException {
-        disk.rename(own(from), own(to));
-    }
-
-    @Override
-    public boolean delete(Path path) throws IOException {
-        return disk.delete(own(path));
-    }
-
-    @Override
-    public void syncDirectory(Path directory) throws IOException {
-        disk.syncDirectory(own(directory));
-    }
-
-    @Override
-    public Closeable lock(Path path) throws IOException {
-        return disk.lock(own(path));
-    }
-
-    @Override
-    public boolean isWindows() {
-        return disk.isWindows();
-    }
-
-    @Override
-    public String bootId() {
-        return disk.bootId();
-    }
-
-    @Override
-    public String mountId(Path directory) {
-        return disk.mountId(directory);
+    public @Nullable Object fileKey(Path path) {
+        return exists(path) ? Boolean.TRUE : null;
     }
 
     @Override
@@ -150,16 +91,6 @@ final class SimDisk implements FileSystem {
     @Override
     public long statusChangedMs(Path path) {
         return isWindows() ? 0 : 1L + restores;
-    }
-
-    @Override
-    public long usableBytes(Path directory) {
-        return disk.usableBytes(directory);
-    }
-
-    @Override
-    public long totalBytes(Path directory) {
-        return disk.totalBytes(directory);
     }
 
     @Override

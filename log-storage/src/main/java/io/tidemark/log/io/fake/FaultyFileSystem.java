@@ -2,6 +2,7 @@ package io.tidemark.log.io.fake;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.SystemFileSystem;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All choices come from the seed, and the real disk is never synced. Thread-safe.
  */
-public final class FaultyFileSystem implements FileSystem {
+public final class FaultyFileSystem extends ForwardingFileSystem {
     /** Kinds of calls. */
     public enum Call {
         OPEN,
@@ -107,6 +108,7 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     private FaultyFileSystem(FileSystem real, OptionalLong seed) {
+        super(real);
         this.real = real;
         this.windows = new WindowsRules(real, this);
         this.image = new PowerImage(real, windows);
@@ -135,7 +137,7 @@ public final class FaultyFileSystem implements FileSystem {
 
     /** Fails the nth next call of a kind, once. */
     public synchronized void failNth(Call call, int n, IOException failure) {
-        failNth(call, FaultyFileSystem::isAnything, n, failure);
+        failNth(call, path -> true, n, failure);
     }
 
     public synchronized void failNth(Call call, Predicate<Path> files, int n, Throwable failure) {
@@ -144,15 +146,11 @@ public final class FaultyFileSystem implements FileSystem {
 
     /** Fails the nth next mutating call, once. */
     public synchronized void failAt(int n, Throwable failure) {
-        faults.add(EnumSet.complementOf(READ_ONLY_CALLS), FaultyFileSystem::isAnything, failure, n, false);
+        faults.add(EnumSet.complementOf(READ_ONLY_CALLS), path -> true, failure, n, false);
     }
 
     public synchronized void failAll(Call call, Predicate<Path> files, Throwable failure) {
         faults.add(EnumSet.of(call), files, failure, 1, true);
-    }
-
-    private static boolean isAnything(Path path) {
-        return !path.toString().isEmpty();
     }
 
     /** Calls that need space throw {@link NoSpaceException} until {@link #heal()}. */
@@ -346,13 +344,8 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     @Override
-    public boolean exists(Path path) {
-        return real.exists(windows.spelling(path));
-    }
-
-    @Override
-    public boolean isDirectory(Path path) {
-        return real.isDirectory(windows.spelling(path));
+    protected Path translate(Path path) {
+        return windows.spelling(path);
     }
 
     @Override
@@ -428,16 +421,6 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     @Override
-    public @Nullable Object fileKey(Path path) throws IOException {
-        return real.fileKey(windows.spelling(path));
-    }
-
-    @Override
-    public boolean hasStableFileKeys(Path directory) {
-        return real.hasStableFileKeys(directory);
-    }
-
-    @Override
     public long lastModifiedMs(Path path) throws IOException {
         synchronized (this) {
             final FileNode node = clockMs == null ? null : image.file(path);
@@ -469,6 +452,24 @@ public final class FaultyFileSystem implements FileSystem {
     @Override
     public long totalBytes(Path directory) {
         return 1L << 40;
+    }
+
+    /** Unknown, so that an image written by this class does not count as a restored copy. */
+    @Override
+    public long statusChangedMs(Path path) {
+        return 0;
+    }
+
+    /** The calls of a seed must not depend on the machine's disk. */
+    @Override
+    public boolean isCopyOnWrite(Path directory) {
+        return false;
+    }
+
+    /** Nor on the files that the process has open. */
+    @Override
+    public int spareMappedFiles() {
+        return Integer.MIN_VALUE;
     }
 
     private long nowMs() {
