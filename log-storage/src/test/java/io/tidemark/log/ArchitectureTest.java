@@ -108,6 +108,7 @@ class ArchitectureTest {
                     "io.tidemark.log.format",
                     "io.tidemark.log.io",
                     "io.tidemark.log.io.internal",
+                    "io.tidemark.log.layout",
                     "io.tidemark.log.retention",
                     "io.tidemark.log.segment",
                     "java..",

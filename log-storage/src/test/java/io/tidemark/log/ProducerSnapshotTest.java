@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,7 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
  */
 public record CleanerCheckpoint(
         long cleanedOffset, long firstTombstone, long tombstoneLimit, List<Pass> passes, long removedBelow) {
-    public static final String FILE_NAME = "tidemark.cleaner";
+    public static final String FILE_NAME = LogFile.CLEANER.text();
     public static final CleanerCheckpoint EMPTY = new CleanerCheckpoint(0, 0, 0, List.of(), 0);
 
     private static final int PASSES_MAX = 32;

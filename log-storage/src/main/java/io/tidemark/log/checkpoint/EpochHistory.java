@@ -4,6 +4,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EpochHistory {
     /** Name of the file in the log's directory; Kafka's. */
-    public static final String FILE_NAME = "leader-epoch-checkpoint";
+    public static final String FILE_NAME = LogFile.LEADER_EPOCHS.text();
 
     private final SegmentDirectory logDir;
     private final Path path;

@@ -3,6 +3,7 @@ package io.tidemark.log.checkpoint;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * so it needs no free space either. A missing or corrupt file proves nothing. Thread-safe.
  */
 public final class LowerBounds {
-    public static final String FILE_NAME = "tidemark.bounds";
+    public static final String FILE_NAME = LogFile.BOUNDS.text();
 
     private static final int DIGITS = 19;
     private static final Pattern CONTENT = Pattern.compile("""

@@ -2,6 +2,7 @@ package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -12,7 +13,7 @@ import java.nio.file.Path;
  */
 public final class MissingMarker {
     /** Name of the file in the log's directory. */
-    public static final String FILE_NAME = "tidemark.missing";
+    public static final String FILE_NAME = LogFile.MISSING.text();
 
     private static final String BEGINNING = "version=1\nsizeBytes=";
 

@@ -2,7 +2,8 @@ package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +23,7 @@ public final class PositionsFile {
     private final Path path;
 
     public PositionsFile(FileSystem fileSystem, Path dataDirectory) {
-        this(fileSystem, dataDirectory, "tidemark.positions");
+        this(fileSystem, dataDirectory, LogFile.POSITIONS.text());
     }
 
     /** Another file of offsets by reader name. */

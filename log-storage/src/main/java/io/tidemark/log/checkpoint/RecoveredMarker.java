@@ -3,6 +3,7 @@ package io.tidemark.log.checkpoint;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +15,7 @@ import java.nio.file.Path;
  */
 public final class RecoveredMarker {
     /** Name of the file in the log's directory. */
-    public static final String FILE_NAME = "tidemark.recovered";
+    public static final String FILE_NAME = LogFile.RECOVERED.text();
 
     private RecoveredMarker() {}
 

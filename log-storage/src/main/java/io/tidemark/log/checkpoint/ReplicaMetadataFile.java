@@ -1,14 +1,15 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /** The checksummed file in which a broker keeps a copy of a partition's metadata. Storage does not interpret it. */
 public final class ReplicaMetadataFile {
-    public static final String FILE_NAME = "tidemark.replica";
+    public static final String FILE_NAME = LogFile.REPLICA.text();
     public static final String TEMPORARY_NAME = FILE_NAME + SegmentFileName.TEMPORARY;
 
     private ReplicaMetadataFile() {}

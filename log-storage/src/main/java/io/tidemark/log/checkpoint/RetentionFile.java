@@ -2,6 +2,7 @@ package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,7 +11,7 @@ import java.util.Optional;
 
 /** The sealed file with the retention age that a broker gives to topics without their own. */
 public final class RetentionFile {
-    private static final String FILE_NAME = "tidemark.retention";
+    private static final String FILE_NAME = LogFile.RETENTION.text();
     private static final String PREFIX = "version=1\nretentionAge=";
 
     private RetentionFile() {}

@@ -2,6 +2,7 @@ package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -25,11 +26,12 @@ public final class SealedOffsets {
     }
 
     public static SealedOffsets logStarts(FileSystem fileSystem, Path directory) {
-        return new SealedOffsets(fileSystem, directory, "tidemark.log-starts", "log-start-offset-checkpoint");
+        return new SealedOffsets(fileSystem, directory, LogFile.LOG_STARTS.text(), LogFile.KAFKA_LOG_STARTS.text());
     }
 
     public static SealedOffsets recoveryPoints(FileSystem fileSystem, Path directory) {
-        return new SealedOffsets(fileSystem, directory, "tidemark.recovery-points", "recovery-point-offset-checkpoint");
+        return new SealedOffsets(
+                fileSystem, directory, LogFile.RECOVERY_POINTS.text(), LogFile.KAFKA_RECOVERY_POINTS.text());
     }
 
     public Path path() {

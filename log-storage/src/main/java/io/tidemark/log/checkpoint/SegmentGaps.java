@@ -4,7 +4,8 @@ import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -18,9 +19,9 @@ import java.util.regex.Pattern;
  */
 public final class SegmentGaps {
     /** Marks a log that has copied offset gaps from a leader. */
-    public static final String COPIED_GAPS = "tidemark.gaps";
+    public static final String COPIED_GAPS = LogFile.GAPS.text();
 
-    private static final String FILE_NAME = "tidemark.imported";
+    private static final String FILE_NAME = LogFile.IMPORTED.text();
     private static final Pattern CONTENT = Pattern.compile("version=1\nendOffset=(\\d+)\n");
     /** A replicated batch that is too far ahead for a segment's index starts a segment at its own offset. */
     private static final long FAR_OFFSETS = 1L << 30;

@@ -3,6 +3,7 @@ package io.tidemark.log.checkpoint;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The sealed file with the settings that decide what a log deletes, as text by their names in {@link LogConfig}. */
 public final class SettingsFile {
-    public static final String FILE_NAME = "tidemark.settings";
+    public static final String FILE_NAME = LogFile.SETTINGS.text();
     public static final String POLICY = "cleanupPolicy";
 
     /** Counts the writes of the file, so that an older copy shows. Absent in the first. */

@@ -5,7 +5,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.internal.StoreFileSystem;
-import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

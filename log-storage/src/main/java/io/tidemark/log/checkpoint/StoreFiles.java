@@ -4,6 +4,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Path;
@@ -18,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * tidemark.clean-stop}. Guarded by the store's monitor.
  */
 public final class StoreFiles {
-    public static final String META = "meta.properties";
-    public static final String STATE = "tidemark.properties";
+    public static final String META = LogFile.META.text();
+    public static final String STATE = LogFile.STORE_STATE.text();
     /** Exists only between a clean shutdown and the next start. */
-    public static final String CLEAN_STOP = "tidemark.clean-stop";
+    public static final String CLEAN_STOP = LogFile.CLEAN_STOP.text();
 
     private final FileSystem fileSystem;
     private final Path directory;

@@ -1,6 +1,7 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +15,7 @@ import java.util.regex.Pattern;
  * increase. Immutable.
  */
 public final class TruncationHistory {
-    public static final String FILE_NAME = "tidemark.truncations";
+    public static final String FILE_NAME = LogFile.TRUNCATIONS.text();
     public static final TruncationHistory EMPTY = new TruncationHistory(List.of());
 
     static final int ENTRIES_MAX = 1000;

@@ -9,6 +9,8 @@ import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.recovery.BatchSearch;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import io.tidemark.log.recovery.DirectoryCleanup;
@@ -16,7 +18,6 @@ import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
-import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -208,7 +209,7 @@ public final class LogSalvage {
                 List.of(SegmentFileName.SUMMARY, SegmentFileName.INDEX, SegmentFileName.TIME_INDEX)) {
             fileSystem.delete(logDir.path(place.baseOffset(), suffix));
         }
-        final Path ready = logDir.path(place.baseOffset(), DirectoryCleanup.SALVAGED);
+        final Path ready = logDir.path(place.baseOffset(), LogFile.SALVAGED.text());
         move(temporary, ready);
         final Path marker = logDir.path(place.baseOffset(), SegmentFileName.TRUNCATED);
         if (!badMarkers.contains(marker) && fileSystem.delete(marker)) {

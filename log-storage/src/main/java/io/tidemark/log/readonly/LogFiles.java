@@ -15,7 +15,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -5,6 +5,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +17,7 @@ import java.util.List;
  * corruption in the records that were flushed last. One file holds the bytes of the latest such recovery.
  */
 final class CutBytes {
-    static final String FILE_NAME = "tidemark.cut";
+    static final String FILE_NAME = LogFile.CUT.text();
 
     private static final int CHUNK_BYTES = 64 * 1024;
 

@@ -3,9 +3,10 @@ package io.tidemark.log.recovery;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
-import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,13 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Removes deleted, temporary and orphaned segment files left by a crash. Unknown and leased files are kept. */
 public final class DirectoryCleanup {
-    /** Suffixes of the files that belong to a segment beside the batches. */
-    public static final List<String> DERIVED = List.of(
-            SegmentFileName.INDEX, SegmentFileName.TIME_INDEX, SegmentFileName.SUMMARY, SegmentFileName.TRUNCATED);
-
-    /** Suffix of the copy of a segment that salvage is about to put in its place. */
-    public static final String SALVAGED = ".salvaged";
-
     private final SegmentDirectory logDir;
     private final DeferredFileCleanup cleanup;
     private final List<Path> leftOvers = new ArrayList<>();
@@ -73,7 +67,7 @@ public final class DirectoryCleanup {
     private boolean completeSalvage(List<Path> entries) throws IOException {
         boolean isFound = false;
         for (final Path copy : entries) {
-            final long base = SegmentFileName.baseOffset(copy.getFileName().toString(), SALVAGED);
+            final long base = SegmentFileName.baseOffset(copy.getFileName().toString(), LogFile.SALVAGED.text());
             if (base >= 0) {
                 final Path segment = logDir.path(base, SegmentFileName.LOG);
                 if (logDir.fileSystem().exists(segment)) {
@@ -110,15 +104,10 @@ public final class DirectoryCleanup {
     }
 
     private boolean isLeftOver(String name) {
-        if (name.endsWith(SegmentFileName.DELETED) || name.endsWith(SegmentFileName.TEMPORARY)) {
-            return true;
+        final LogFile file = LogFile.inLogDirectory(name);
+        if (file != null && LogFile.OF_SEGMENT.contains(file)) {
+            return !logDir.fileSystem().exists(logDir.path(file.offsetOf(name), SegmentFileName.LOG));
         }
-        for (final String suffix : DERIVED) {
-            final long baseOffset = SegmentFileName.baseOffset(name, suffix);
-            if (baseOffset >= 0) {
-                return !logDir.fileSystem().exists(logDir.path(baseOffset, SegmentFileName.LOG));
-            }
-        }
-        return false;
+        return file != null && file.kind() == LogFile.Kind.TEMPORARY;
     }
 }

@@ -2,12 +2,13 @@ package io.tidemark.log.recovery;
 
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentDirectory;
-import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.TimeIndex;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -83,8 +84,8 @@ final class FoundSegment {
 
     void delete() throws IOException {
         directory.fileSystem().delete(path);
-        for (final String suffix : DirectoryCleanup.DERIVED) {
-            directory.fileSystem().delete(directory.path(baseOffset, suffix));
+        for (final LogFile file : LogFile.OF_SEGMENT) {
+            directory.fileSystem().delete(directory.path(baseOffset, file.text()));
         }
     }
 }

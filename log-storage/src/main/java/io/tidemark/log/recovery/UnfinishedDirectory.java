@@ -1,15 +1,12 @@
 package io.tidemark.log.recovery;
 
-import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.PartitionMetadata;
-import io.tidemark.log.checkpoint.RecoveredMarker;
-import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.BatchScanner;
-import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -19,12 +16,8 @@ import java.util.Set;
  * first, so deleting such a directory loses nothing.
  */
 public final class UnfinishedDirectory {
-    private static final Set<String> OTHERS = Set.of(
-            PartitionMetadata.FILE_NAME,
-            EpochHistory.FILE_NAME,
-            RecoveredMarker.FILE_NAME,
-            ReplicaMetadataFile.FILE_NAME,
-            ReplicaMetadataFile.TEMPORARY_NAME);
+    /** The files that are no evidence of records, apart from the derived ones. */
+    private static final Set<LogFile> OTHERS = Set.of(LogFile.PARTITION_METADATA, LogFile.RECOVERED, LogFile.TRUNCATED);
 
     private UnfinishedDirectory() {}
 
@@ -45,13 +38,17 @@ public final class UnfinishedDirectory {
 
     private static boolean isOfAnEmptyLog(FileSystem fileSystem, Path path) throws IOException {
         final String name = path.getFileName().toString();
-        if (name.equals(SegmentFileName.of(0, SegmentFileName.LOG))) {
-            try (FileHandle file = fileSystem.open(path, OpenMode.READ)) {
-                return new BatchScanner(file, 0, file.size(), false).isZeroFrom(0);
+        final LogFile file = LogFile.inLogDirectory(name);
+        if (file == null || file.offsetOf(name) > 0) {
+            return false;
+        }
+        if (file == LogFile.SEGMENT) {
+            try (FileHandle segment = fileSystem.open(path, OpenMode.READ)) {
+                return new BatchScanner(segment, 0, segment.size(), false).isZeroFrom(0);
             }
         }
-        return OTHERS.contains(name)
-                || name.equals(SegmentFileName.of(0, SegmentFileName.SNAPSHOT))
-                || DirectoryCleanup.DERIVED.stream().anyMatch(suffix -> name.equals(SegmentFileName.of(0, suffix)));
+        return file.kind() == LogFile.Kind.DERIVED
+                || OTHERS.contains(file)
+                || name.equals(LogFile.REPLICA.text() + LogFile.UNFINISHED.text());
     }
 }

@@ -2,6 +2,7 @@ package io.tidemark.log.segment;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -8,6 +8,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class DirectoryCheck {
     private static final Pattern PARTITION = Pattern.compile("([a-zA-Z0-9._-]+)-(0|[1-9]\\d{0,9})");
     private static final Pattern INACTIVE = Pattern.compile(".*-(stray|delete|future)");
-    private static final Set<String> KNOWN_FILES = Set.of(
+    static final Set<String> KNOWN_FILES = Set.of(
             ".lock",
             ".kafka_cleanshutdown",
             "bootstrap.checkpoint",

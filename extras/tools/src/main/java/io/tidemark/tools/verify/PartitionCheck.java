@@ -23,12 +23,12 @@ final class PartitionCheck {
     private static final String SETTINGS = "tidemark.settings";
     private static final String FAILED = "tidemark.failed";
     private static final String MISSING = "tidemark.missing";
-    private static final Pattern KNOWN =
+    static final Pattern KNOWN =
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
                     + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations"
                     + "|imported|bounds|cut|readers)|.*\\.damaged");
-    private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap|salvaged)");
+    static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap|salvaged)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
     /** A check to run after the last batch of a segment. */
