@@ -32,7 +32,7 @@ class SupportedApisIT {
 
     @Test
     void theManualListsExactlyTheAdvertisedVersions() throws IOException {
-        String section = Files.readString(Path.of("../../docs/guide/kafka-clients.md"))
+        String section = Files.readString(Path.of("../../docs/reference/kafka-port.md"))
                 .split("## Supported APIs", 2)[1]
                 .split("\n## ", 2)[0];
         Map<String, String> documented = new TreeMap<>();

@@ -75,8 +75,7 @@ final class GuideExamplesTest {
     void shouldCompileEveryExample() throws IOException {
         List<Path> sources = new ArrayList<>(List.of(write("Context", IMPORTS + LOG + CLIENT + CONTEXT)));
         try (Stream<Path> pages = Files.list(Path.of("../../docs/guide"))) {
-            for (Path page : pages.filter(file -> file.toString().matches(".*(log.*|outbox|compaction|machine).md"))
-                    .toList()) {
+            for (Path page : pages.toList()) {
                 sources.addAll(extract(page));
             }
         }
