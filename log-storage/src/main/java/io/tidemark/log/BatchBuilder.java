@@ -480,7 +480,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * Completes the batch, compressing it if a codec is set. Its offset is 0 and its epoch {@link Log#NO_EPOCH} until a
+     * Completes the batch, compressing it if a codec is set. Its offset is 0 and its epoch {@code NO_EPOCH} until a
      * log assigns them. No more records can be appended; a second call only updates the producer fields.
      *
      * @param producerId id of the idempotent producer, -1 when there is none
@@ -500,7 +500,7 @@ public final class BatchBuilder {
         }
         buffer.putLong(BatchDescriptor.BASE_OFFSET, 0, BIG_ENDIAN);
         buffer.putInt(BatchDescriptor.LENGTH, length - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
-        buffer.putInt(BatchDescriptor.LEADER_EPOCH, Log.NO_EPOCH, BIG_ENDIAN);
+        buffer.putInt(BatchDescriptor.LEADER_EPOCH, BatchDescriptor.NO_EPOCH, BIG_ENDIAN);
         buffer.putByte(BatchDescriptor.MAGIC, BatchDescriptor.MAGIC_VALUE);
         buffer.putInt(BatchDescriptor.LAST_OFFSET_DELTA, recordCount - 1, BIG_ENDIAN);
         buffer.putLong(BatchDescriptor.BASE_TIMESTAMP, baseTimestamp, BIG_ENDIAN);

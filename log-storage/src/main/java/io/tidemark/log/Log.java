@@ -1,26 +1,28 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.CleanerProgress;
+import io.tidemark.log.core.FlushPoint;
 import io.tidemark.log.core.GuardedWrites;
 import io.tidemark.log.core.LogAppender;
+import io.tidemark.log.core.LogContext;
 import io.tidemark.log.core.LogFlusher;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.LogOwners;
 import io.tidemark.log.core.LogReader;
 import io.tidemark.log.core.LogRetention;
-import io.tidemark.log.core.LogRunner;
-import io.tidemark.log.core.LogState;
-import io.tidemark.log.core.LogTruncation;
-import io.tidemark.log.core.ReadPages;
+import io.tidemark.log.core.LogSegments;
+import io.tidemark.log.core.LogSettings;
+import io.tidemark.log.core.LogStatus;
+import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.core.WriterGuard;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.segment.SegmentWriter;
-import io.tidemark.log.store.StandaloneLogRunner;
 import io.tidemark.log.store.StoreSalvage;
 import io.tidemark.log.thread.Headroom;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.SystemNanoClock;
@@ -55,42 +57,51 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Log implements AutoCloseable {
     /** Indicates the absence of an offset. */
-    public static final long NO_OFFSET = -1;
+    public static final long NO_OFFSET = BatchDescriptor.NO_OFFSET;
     /** Indicates the absence of an epoch. */
-    public static final int NO_EPOCH = -1;
+    public static final int NO_EPOCH = BatchDescriptor.NO_EPOCH;
 
-    private final LogState state;
+    private final OpenLog core;
+    private final LogStore store;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final CleanerProgress progress;
     private final LogAppender appender;
     private final GuardedWrites writes;
     private final LogReader reader;
-    private final LogTruncation truncation;
     private final LogFlusher flusher;
     private final LogRetention retention;
     private final WriterGuard ownership;
     private final LogProducers producers;
-    private final LogMaintenance maintenance;
-    private final RecoveryReport report;
-    /** Held while the log closes, so that a second close waits. Taken before the locks of the writer and of flushes. */
-    private final Object closeLock = new Object();
 
-    private @Nullable LogRunner own;
+    private @Nullable StandaloneLogRunner own;
     private @Nullable LogPositions positions;
-    /** Whether a close has released everything. Guarded by {@code closeLock}. */
-    private boolean isReleased;
 
-    Log(LogState state, RecoveryReport report, boolean isShared) {
-        this.state = state;
-        this.report = report;
-        appender = new LogAppender(state);
+    Log(OpenLog core, LogStore store) {
+        this.core = core;
+        this.store = store;
+        final LogOwners owners = core.owners();
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        progress = owners.progress();
 
-        reader = new LogReader(state);
-        truncation = new LogTruncation(state);
-        flusher = new LogFlusher(state, appender);
-        retention = new LogRetention(state);
-        ownership = new WriterGuard(state.partition(), isShared, appender::release);
-        writes = new GuardedWrites(state, appender, ownership, this::requireEnd);
-        producers = new LogProducers(state, reader);
-        maintenance = new LogMaintenance(this, state, appender, flusher, retention, ownership);
+        appender = core.appender();
+        writes = core.writes();
+        reader = core.reader();
+        flusher = core.flusher();
+        retention = core.retention();
+        ownership = core.ownership();
+        producers = new LogProducers(owners, reader, core.snapshots());
+    }
+
+    OpenLog core() {
+        return core;
     }
 
     /**
@@ -191,8 +202,8 @@ public final class Log implements AutoCloseable {
         return StoreSalvage.run(new SystemFileSystem(), dir, false, progress);
     }
 
-    void own(LogRunner maintenance) {
-        positions = new LogPositions(this, state, flusher);
+    void own(StandaloneLogRunner maintenance) {
+        positions = new LogPositions(core.owners(), core);
         lowerPositions();
         own = maintenance;
     }
@@ -218,7 +229,7 @@ public final class Log implements AutoCloseable {
 
     /** Returns the partition that this log stores. */
     public TopicPartition partition() {
-        return state.partition();
+        return context.partition();
     }
 
     /** Returns the log's name and offset range. */
@@ -229,32 +240,32 @@ public final class Log implements AutoCloseable {
 
     /** Returns the current configuration; see {@link LogStore#reconfigure}. */
     public LogConfig config() {
-        return state.config();
+        return settings.config();
     }
 
     /** Returns the first retained offset, or the log end offset if the log is empty. */
     public long logStartOffset() {
-        return state.view().startOffset();
+        return segments.view().startOffset();
     }
 
     /** Returns the next offset to be written. */
     public long logEndOffset() {
-        return state.view().endOffset();
+        return segments.view().endOffset();
     }
 
     /** Returns the offset below which records survive a power failure; at most the log end offset. */
     public long flushedOffset() {
-        return state.flushedOffset();
+        return flushPoint.flushedOffset();
     }
 
     /** Returns the latest leader epoch, or {@link #NO_EPOCH} if there is none. */
     public int latestEpoch() {
-        return state.epochs().latest();
+        return segments.epochs().latest();
     }
 
     /** Returns the size in bytes of all retained batches, including those of the first segment below the log start. */
     public long sizeBytes() {
-        return state.view().sizeBytes();
+        return segments.view().sizeBytes();
     }
 
     /**
@@ -264,7 +275,7 @@ public final class Log implements AutoCloseable {
      * @return true until the log is closed and opened again
      */
     public boolean isFailed() {
-        return state.isFailed();
+        return status.isFailed();
     }
 
     /**
@@ -277,10 +288,7 @@ public final class Log implements AutoCloseable {
      */
     public void onFailure(Consumer<StorageException> listener) {
         Objects.requireNonNull(listener, "listener");
-        synchronized (closeLock) {
-            state.requireOpen();
-            state.callbacks().onFailure(this, listener);
-        }
+        core.whileOpen(() -> store.onFailure(core, listener));
     }
 
     /**
@@ -289,12 +297,12 @@ public final class Log implements AutoCloseable {
      * open validates the batches, regardless of how the log is closed. Owner thread only.
      */
     public void suspect(InternalError cause) {
-        state.fail("mapped memory could not be accessed", cause);
+        status.fail("mapped memory could not be accessed", cause);
     }
 
     /** Returns the recovery work done when this log was opened. */
     public RecoveryReport recoveryReport() {
-        return report;
+        return core.recoveryReport();
     }
 
     /**
@@ -302,7 +310,7 @@ public final class Log implements AutoCloseable {
      * behind.
      */
     public long preallocationStalls() {
-        final SegmentWriter writer = state.writer();
+        final SegmentWriter writer = core.active().writer();
         return writer == null ? 0 : writer.stalls();
     }
 
@@ -381,7 +389,7 @@ public final class Log implements AutoCloseable {
      * @throws OffsetMismatchException if the log ends elsewhere; nothing was stored
      */
     public long appendIf(long expectedOffset, byte @Nullable [] key, byte @Nullable [] value) {
-        LogState.requireOffset(expectedOffset);
+        LogContext.requireOffset(expectedOffset);
         return writes.append(expectedOffset, key, value);
     }
 
@@ -392,15 +400,8 @@ public final class Log implements AutoCloseable {
      * @throws OffsetMismatchException if the log ends elsewhere; nothing was stored
      */
     public long appendIf(long expectedOffset, BatchBuilder batch) {
-        LogState.requireOffset(expectedOffset);
+        LogContext.requireOffset(expectedOffset);
         return writes.append(expectedOffset, batch);
-    }
-
-    private void requireEnd(long expectedOffset) {
-        state.requireWritable();
-        if (appender.end() != expectedOffset) {
-            throw new OffsetMismatchException(partition(), expectedOffset, appender.end());
-        }
     }
 
     /**
@@ -441,7 +442,7 @@ public final class Log implements AutoCloseable {
      */
     public void startEpoch(int leaderEpoch) {
         ownership.call(() -> {
-            state.requireWritable();
+            status.requireWritable();
             appender.startEpoch(leaderEpoch);
             return 0;
         });
@@ -452,7 +453,7 @@ public final class Log implements AutoCloseable {
      * the log start offset if there is none.
      */
     public EpochEnd endOffsetForEpoch(int epoch) {
-        return state.epochs().endOf(epoch, logStartOffset(), logEndOffset());
+        return segments.endOffsetForEpoch(epoch);
     }
 
     /**
@@ -466,21 +467,8 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public long truncateTo(long offset) {
-        LogState.requireOffset(offset);
-        return ownership.call(() -> {
-            settleForTruncation();
-            final long end = truncation.truncateTo(offset);
-            lowerPositions();
-            state.callbacks().sizeLimit().invalidate();
-            return end;
-        });
-    }
-
-    private void settleForTruncation() {
-        Headroom.requireStack();
-        state.requireWritable();
-        state.fileCheck().requireActive();
-        appender.settle();
+        LogContext.requireOffset(offset);
+        return core.truncate(offset, false, this::lowerPositions);
     }
 
     /**
@@ -491,14 +479,8 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the log has failed
      */
     public void truncateFullyAndStartAt(long offset) {
-        LogState.requireOffset(offset);
-        ownership.call(() -> {
-            settleForTruncation();
-            truncation.restartAt(offset);
-            lowerPositions();
-            state.callbacks().sizeLimit().invalidate();
-            return 0;
-        });
+        LogContext.requireOffset(offset);
+        core.truncate(offset, true, this::lowerPositions);
     }
 
     /**
@@ -541,7 +523,7 @@ public final class Log implements AutoCloseable {
 
     /** Returns whether maintenance is waiting for {@link #doOwnerWork()} or an append. Thread-safe. */
     public boolean hasOwnerWork() {
-        return state.isRollRequested() || state.isParkRequested();
+        return core.active().hasRequests();
     }
 
     /**
@@ -570,8 +552,8 @@ public final class Log implements AutoCloseable {
      */
     public long deleteRecordsBefore(long offset) {
         Headroom.requireStack();
-        LogState.requireOffset(offset);
-        return retention.deleteBefore(offset, flusher);
+        LogContext.requireOffset(offset);
+        return retention.deleteBefore(offset);
     }
 
     /**
@@ -586,12 +568,12 @@ public final class Log implements AutoCloseable {
      */
     public long compact() {
         Headroom.requireStack();
-        state.requireWritable();
+        status.requireWritable();
         if (!config().cleanupPolicy().compacts()) {
             throw new IllegalStateException("compaction is not enabled: log=" + partition()
                     + "; open it with cleanupPolicy(CleanupPolicy.COMPACT)");
         }
-        state.callbacks().compact(this);
+        store.compact(core);
         return cleanedOffset();
     }
 
@@ -601,7 +583,7 @@ public final class Log implements AutoCloseable {
      * block.
      */
     public long cleanedOffset() {
-        return Math.max(state.cleanerCheckpoint().cleanedOffset(), logStartOffset());
+        return progress.cleanedOffset();
     }
 
     /**
@@ -613,8 +595,8 @@ public final class Log implements AutoCloseable {
      * @param offset exclusive, 0 or more
      */
     public void limitTombstoneRemoval(long offset) {
-        LogState.requireOffset(offset);
-        state.setTombstoneLimit(offset);
+        LogContext.requireOffset(offset);
+        progress.limitTombstoneRemoval(offset);
     }
 
     /**
@@ -622,7 +604,7 @@ public final class Log implements AutoCloseable {
      * before a tombstone is removed, and is reset with {@link #cleanedOffset()}. Thread-safe; does not block.
      */
     public long appliedTombstoneLimit() {
-        return state.cleanerCheckpoint().tombstoneLimit();
+        return progress.checkpoint().tombstoneLimit();
     }
 
     /**
@@ -631,7 +613,7 @@ public final class Log implements AutoCloseable {
      * MissedTombstonesException}. Thread-safe; does not block.
      */
     public long tombstonesRemovedBelow() {
-        return state.removedBelow();
+        return progress.removedBelow();
     }
 
     /**
@@ -639,8 +621,8 @@ public final class Log implements AutoCloseable {
      * when it next checks whether to compact the log. Owner thread; does not block.
      */
     public void inheritTombstoneRemoval(long removedBelow) {
-        LogState.requireOffset(removedBelow);
-        state.raiseRemovedBelow(removedBelow);
+        LogContext.requireOffset(removedBelow);
+        progress.raiseRemovedBelow(removedBelow);
     }
 
     /**
@@ -650,7 +632,7 @@ public final class Log implements AutoCloseable {
      * @throws OffsetOutOfRangeException if the offset is above the log end
      */
     public void scheduleDeleteBefore(long offset) {
-        LogState.requireOffset(offset);
+        LogContext.requireOffset(offset);
         retention.schedule(offset);
     }
 
@@ -688,7 +670,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if a read fails or the log is corrupt
      */
     public boolean read(long fromOffset, int maxBytes, long limitOffset, LogSlice into) {
-        return reader.read(fromOffset, maxBytes, limitOffset, into);
+        return reader.read(fromOffset, maxBytes, limitOffset, into.lease());
     }
 
     /**
@@ -697,7 +679,7 @@ public final class Log implements AutoCloseable {
      * whenever there is something to read. Thread-safe; costs a few system calls, and does not wait for the disk.
      */
     public boolean isResident(long fromOffset, int maxBytes) {
-        return ReadPages.isResident(state, fromOffset, maxBytes);
+        return core.pages().isResident(fromOffset, maxBytes);
     }
 
     /**
@@ -708,7 +690,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if a read fails or the log is corrupt
      */
     public void load(long fromOffset, int maxBytes) {
-        ReadPages.load(state, reader, fromOffset, maxBytes);
+        core.pages().load(fromOffset, maxBytes);
     }
 
     /**
@@ -776,8 +758,9 @@ public final class Log implements AutoCloseable {
      */
     public LogTail tail(long fromOffset) {
         Headroom.requireStack();
-        state.requireOpen();
-        return new LogTail(this, state, fromOffset);
+        status.requireOpen();
+        return new LogTail(
+                core, new TailPosition(fromOffset, segments.view().generation(), progress.safeBelowAt(fromOffset)));
     }
 
     /**
@@ -805,12 +788,8 @@ public final class Log implements AutoCloseable {
      * @return the number of work items completed
      */
     public int maintain() {
-        final LogRunner alone = own;
+        final StandaloneLogRunner alone = own;
         return alone == null ? 0 : alone.maintain();
-    }
-
-    LogMaintenance maintenance() {
-        return maintenance;
     }
 
     /**
@@ -823,20 +802,19 @@ public final class Log implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (Thread.holdsLock(closeLock)) {
-            // A callback of this thread's own close, which cannot be waited for.
+        if (core.isClosingThread()) {
             return;
         }
         Headroom.requireStack();
-        final LogRunner alone = own;
+        final StandaloneLogRunner alone = own;
         if (alone == null) {
-            closeFiles();
+            core.close();
             return;
         }
         alone.stop();
         Headroom.awaitHeap();
         try {
-            closeFiles();
+            core.close();
         } catch (final RuntimeException | Error e) {
             try {
                 closeStore(alone);
@@ -848,49 +826,8 @@ public final class Log implements AutoCloseable {
         closeStore(alone);
     }
 
-    private void closeStore(LogRunner alone) {
+    private void closeStore(StandaloneLogRunner alone) {
         positions().close();
         alone.closeStore();
-    }
-
-    private void closeFiles() {
-        synchronized (closeLock) {
-            if (isReleased) {
-                return;
-            }
-            final Optional<StorageException> problem;
-            try {
-                problem = ownership.close(() -> {
-                    synchronized (state.flushLock()) {
-                        return Optional.ofNullable(maintenance.finish());
-                    }
-                });
-            } finally {
-                announceClosed();
-            }
-            isReleased = true;
-            if (problem.isPresent()) {
-                throw problem.get();
-            }
-        }
-    }
-
-    private void announceClosed() {
-        state.signal().published();
-        state.callbacks().closed(this);
-    }
-
-    /** Releases files and mappings without writing anything, like a process crash. Waits for an append in progress. */
-    void abandon() throws IOException {
-        synchronized (closeLock) {
-            if (!state.isClosed()) {
-                isReleased = true;
-                try {
-                    maintenance.abandon();
-                } finally {
-                    announceClosed();
-                }
-            }
-        }
     }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.retention.RetentionRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -313,10 +312,6 @@ public record LogConfig(
                 compactionLagMin,
                 compactionLagMax,
                 onCorruption);
-    }
-
-    RetentionRules retention() {
-        return new RetentionRules(retentionAge.toMillis(), retentionBytes);
     }
 
     /** Returns the defaults. */

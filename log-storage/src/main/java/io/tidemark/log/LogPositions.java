@@ -4,8 +4,13 @@ import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.TruncationHistory;
+import io.tidemark.log.core.FlushPoint;
+import io.tidemark.log.core.LogContext;
 import io.tidemark.log.core.LogFlusher;
-import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.LogOwners;
+import io.tidemark.log.core.LogSegments;
+import io.tidemark.log.core.LogStatus;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.ReaderStarts;
 import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.io.FileSystem;
@@ -33,8 +38,11 @@ public final class LogPositions {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");
     private static final int NAMES_MAX = 10_000;
 
-    private final Log log;
-    private final LogState state;
+    private final OpenLog log;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
     private final LogFlusher flusher;
     private final Path directory;
     private final PositionsFile file;
@@ -45,14 +53,18 @@ public final class LogPositions {
     /** After a failed write, a power failure may leave either the old file or the new one. */
     private boolean isUncertain;
 
-    LogPositions(Log log, LogState state, LogFlusher flusher) {
-        this.flusher = flusher;
+    LogPositions(LogOwners owners, OpenLog log) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        flusher = log.flusher();
         this.log = log;
-        this.state = state;
-        directory = state.files().directory().resolveSibling("");
-        file = new PositionsFile(state.files().fileSystem(), directory);
-        starts = new ReaderStarts(state);
-        state.markStandalone();
+
+        directory = context.files().directory().resolveSibling("");
+        file = new PositionsFile(context.files().fileSystem(), directory);
+        starts = new ReaderStarts(owners);
+
         if (log.recoveryReport().scanned() || log.recoveryReport().lostOffsets() > 0) {
             recordRecoveredEnd();
         }
@@ -60,10 +72,10 @@ public final class LogPositions {
 
     /** A reader in another process may have read records that a crash then lost, so recovery counts as a truncation. */
     private void recordRecoveredEnd() {
-        final FileSystem fileSystem = state.files().fileSystem();
-        final Path logDirectory = state.files().directory();
+        final FileSystem fileSystem = context.files().fileSystem();
+        final Path logDirectory = context.files().directory();
         try {
-            TruncationHistory.prepare(fileSystem, logDirectory, log.logEndOffset());
+            TruncationHistory.prepare(fileSystem, logDirectory, segments.view().endOffset());
             SmallFile.commit(fileSystem, logDirectory.resolve(TruncationHistory.FILE_NAME));
         } catch (final NoSpaceException e) {
             // The log must open on a full disk, so that records can be deleted.
@@ -71,10 +83,10 @@ public final class LogPositions {
                     .log(
                             System.Logger.Level.WARNING,
                             "no space to record the log end after a crash: directory=" + logDirectory
-                                    + ", logEndOffset=" + log.logEndOffset()
+                                    + ", logEndOffset=" + segments.view().endOffset()
                                     + "; restart read-only readers that are above this offset from it");
         } catch (final IOException e) {
-            throw state.fail("log end cannot be recorded after recovery", e);
+            throw status.fail("log end cannot be recorded after recovery", e);
         }
     }
 
@@ -89,21 +101,22 @@ public final class LogPositions {
      */
     public void commit(String name, long offset) {
         requireName(name);
-        LogState.requireOffset(offset);
+        LogContext.requireOffset(offset);
         synchronized (lock) {
             final Map<String, Long> positions = read();
             requireNotTruncated(name, offset);
             flusher.writeHeldBelow(offset);
-            final long end = log.logEndOffset();
+            final long end = segments.view().endOffset();
             if (offset > end) {
-                throw new OffsetOutOfRangeException(log.partition().toString(), offset, log.logStartOffset(), end);
+                throw new OffsetOutOfRangeException(
+                        log.partition().toString(), offset, segments.view().startOffset(), end);
             }
             final Long previous = positions.put(name, offset);
             if (previous == null && positions.size() > NAMES_MAX) {
                 throw new IllegalStateException(
                         "too many positions: name=" + name + ", max=" + NAMES_MAX + "; delete unused ones");
             }
-            log.flush(offset);
+            flusher.flush(offset);
             try {
                 starts.onCommit(name, offset, previous == null ? -1 : previous, tails.get(name));
             } catch (final IOException e) {
@@ -119,10 +132,10 @@ public final class LogPositions {
         if (tail == null || (tail.isClosed() && tail.isReported())) {
             return;
         }
-        final long truncatedTo = tail.truncatedTo(state.truncationHistory());
+        final long truncatedTo = tail.truncatedTo(segments.truncationHistory());
         if (offset > truncatedTo) {
             tail.markReported();
-            throw state.truncated(offset, truncatedTo);
+            throw segments.truncated(offset, truncatedTo);
         }
     }
 
@@ -148,7 +161,7 @@ public final class LogPositions {
     public LogTail tail(String name) {
         synchronized (lock) {
             final OptionalLong committed = committed(name);
-            final LogView view = state.view();
+            final LogView view = segments.view();
             // A truncation may be waiting for the lock to lower the stored position.
             final long offset = Math.min(committed.orElse(view.startOffset()), view.endOffset());
             final TailPosition position = new TailPosition(
@@ -157,7 +170,7 @@ public final class LogPositions {
                 tails.values().removeIf(TailPosition::isClosed);
             }
             tails.put(name, position);
-            return new LogTail(log, state, position);
+            return new LogTail(log, position);
         }
     }
 
@@ -200,8 +213,8 @@ public final class LogPositions {
                 write(positions);
             }
             return positions.isEmpty()
-                    ? log.logStartOffset()
-                    : log.deleteRecordsBefore(Collections.min(positions.values()));
+                    ? segments.view().startOffset()
+                    : log.retention().deleteBefore(Collections.min(positions.values()));
         }
     }
 
@@ -210,22 +223,23 @@ public final class LogPositions {
         synchronized (lock) {
             try {
                 file.deleteTemporary();
-                final Map<String, Long> positions = file.read(state.bounds().get(Bound.POSITIONS_SUM));
-                final long end = log.logEndOffset();
+                final Map<String, Long> positions =
+                        file.read(flushPoint.bounds().get(Bound.POSITIONS_SUM));
+                final long end = segments.view().endOffset();
                 if (isUncertain || positions.values().stream().anyMatch(offset -> offset > end)) {
                     positions.replaceAll((name, offset) -> Math.min(offset, end));
                     store(positions);
                 }
                 starts.lowerTo(end);
-                state.bounds().raise(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
+                flushPoint.bounds().raise(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
             } catch (final CorruptLogException e) {
                 // The records stay available. Every call that needs a position throws.
                 System.getLogger(Log.class.getName()).log(System.Logger.Level.WARNING, e.getMessage());
                 allowDeletionIfCorrupt();
             } catch (final IOException e) {
-                throw state.fail("positions cannot be lowered to the log end", e);
+                throw status.fail("positions cannot be lowered to the log end", e);
             } catch (final RuntimeException | Error e) {
-                state.abort(e);
+                status.abort(e);
                 throw e;
             }
         }
@@ -235,10 +249,10 @@ public final class LogPositions {
     private void allowDeletionIfCorrupt() {
         try {
             if (file.isCorrupt()) {
-                state.bounds().lower(Bound.POSITIONS_SUM, 0);
+                flushPoint.bounds().lower(Bound.POSITIONS_SUM, 0);
             }
         } catch (final IOException e) {
-            throw state.fail("positions cannot be checked", e);
+            throw status.fail("positions cannot be checked", e);
         }
     }
 
@@ -251,9 +265,9 @@ public final class LogPositions {
 
     private Map<String, Long> read() {
         Headroom.requireStack();
-        state.requireOpen();
+        status.requireOpen();
         try {
-            return file.read(state.bounds().get(Bound.POSITIONS_SUM));
+            return file.read(flushPoint.bounds().get(Bound.POSITIONS_SUM));
         } catch (final IOException e) {
             throw LogDirectories.failed("positions cannot be read", directory, e);
         }
@@ -271,9 +285,9 @@ public final class LogPositions {
 
     private void store(Map<String, Long> positions) throws IOException {
         final long sum = PositionsFile.sumOf(positions);
-        state.bounds().lower(Bound.POSITIONS_SUM, sum);
+        flushPoint.bounds().lower(Bound.POSITIONS_SUM, sum);
         file.write(positions);
-        state.bounds().raise(Bound.POSITIONS_SUM, sum);
+        flushPoint.bounds().raise(Bound.POSITIONS_SUM, sum);
     }
 
     private static void requireName(String name) {

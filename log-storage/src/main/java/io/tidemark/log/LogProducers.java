@@ -1,12 +1,13 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.ProducerSnapshot;
+import io.tidemark.log.core.LogOwners;
 import io.tidemark.log.core.LogReader;
-import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.LogSegments;
+import io.tidemark.log.core.LogStatus;
 import io.tidemark.log.core.SnapshotFiles;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.segment.LogView;
-import java.io.IOException;
 import java.nio.ByteOrder;
 import java.util.function.Consumer;
 
@@ -20,14 +21,17 @@ import java.util.function.Consumer;
  * <p><b>Threading.</b> For the owner thread, or the opening thread before there is an owner.
  */
 public final class LogProducers {
-    private final LogState state;
+    private final LogStatus status;
+    private final LogSegments segments;
     private final LogReader reader;
     private final SnapshotFiles files;
 
-    LogProducers(LogState state, LogReader reader) {
-        this.state = state;
+    LogProducers(LogOwners owners, LogReader reader, SnapshotFiles files) {
+        status = owners.status();
+        segments = owners.segments();
+
         this.reader = reader;
-        this.files = new SnapshotFiles(state);
+        this.files = files;
     }
 
     /**
@@ -53,16 +57,16 @@ public final class LogProducers {
     }
 
     private long replaySnapshot(ProducerHandler handler) {
-        final long start = state.view().startOffset();
+        final long start = segments.view().startOffset();
         // The lock excludes truncation and deletion while the files are read.
-        synchronized (state.flushLock()) {
-            final long end = state.view().endOffset();
+        synchronized (status.flushLock()) {
+            final long end = segments.view().endOffset();
             files.forgetAbove(end);
             for (final long offset : files.between(start, end)) {
                 final ProducerSnapshot snapshot = files.read(offset);
                 if (snapshot != null && isProven(snapshot, offset)) {
                     snapshot.forEach(handler);
-                    state.setSnapshotOffset(offset);
+                    files.markRead(offset);
                     return offset;
                 }
             }
@@ -96,8 +100,8 @@ public final class LogProducers {
      * @return false for the first batch of the log
      */
     public boolean isWantedAt(long baseOffset) {
-        return baseOffset == state.view().active().baseOffset()
-                && baseOffset > state.view().startOffset();
+        return baseOffset == segments.view().active().baseOffset()
+                && baseOffset > segments.view().startOffset();
     }
 
     /**
@@ -108,8 +112,8 @@ public final class LogProducers {
      * @param table passes each retained batch to the given handler, in order for each producer
      */
     public void scheduleSnapshot(long offset, Consumer<ProducerHandler> table) {
-        final LogView view = state.view();
-        if (offset <= view.startOffset() || offset > view.endOffset() || offset == state.snapshotOffset()) {
+        final LogView view = segments.view();
+        if (offset <= view.startOffset() || offset > view.endOffset() || files.isNewestAt(offset)) {
             // A snapshot is verified by the preceding batch, which is absent at the log start and unreadable while
             // buffered.
             return;
@@ -117,8 +121,7 @@ public final class LogProducers {
         forBatchBefore(offset, batch -> {
             final ProducerSnapshot.Builder builder = new ProducerSnapshot.Builder();
             table.accept(builder);
-            state.setPendingSnapshot(builder.build(offset, batch.leaderEpoch(), checksumOf(batch)));
-            state.setSnapshotOffset(offset);
+            files.schedule(builder.build(offset, batch.leaderEpoch(), checksumOf(batch)));
         });
     }
 
@@ -131,21 +134,5 @@ public final class LogProducers {
     @SuppressWarnings("InlineMeSuggester")
     public void leave(long offset, Consumer<ProducerHandler> table) {
         scheduleSnapshot(offset, table);
-    }
-
-    /** Writes the pending snapshot, if any. Called by maintenance and on close. */
-    int write() throws IOException {
-        if (!state.hasPendingSnapshot()) {
-            return 0;
-        }
-        synchronized (state.flushLock()) {
-            // Taken under the lock, because a truncation discards the pending snapshot.
-            final ProducerSnapshot snapshot = state.takePendingSnapshot();
-            if (snapshot == null) {
-                return 0;
-            }
-            files.write(snapshot);
-            return 1;
-        }
     }
 }

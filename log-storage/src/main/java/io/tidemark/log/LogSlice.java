@@ -1,12 +1,8 @@
 package io.tidemark.log;
 
-import io.tidemark.log.core.TailWindow;
-import io.tidemark.log.io.MappedFile;
-import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SliceLease;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import org.agrona.DirectBuffer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A lease on consecutive whole batches in a log's mapped memory. The bytes remain readable and unchanged until the
@@ -17,65 +13,11 @@ import org.jspecify.annotations.Nullable;
  * <p>On Windows and on disks without sparse files, the slice holds a copy of the batches.
  */
 public final class LogSlice implements AutoCloseable {
-    private @Nullable MappedFile mapping;
-    private int index;
-    private int length;
-    private long baseOffset = Log.NO_OFFSET;
-    private long nextOffset = Log.NO_OFFSET;
-    // Where the last read ended, so that the next one in order needs no look-up.
-    private @Nullable Segment source;
-    /** The position in the segment of the buffer's first byte, which is 0 unless the buffer is a copy. */
-    private int origin;
 
-    private @Nullable ByteBuffer view;
-    private @Nullable MappedFile viewOf;
+    private final SliceLease lease = new SliceLease();
 
     /** Creates a slice without a lease. */
     public LogSlice() {}
-
-    /** Takes over the caller's reference to a mapping and releases the previous one. */
-    void take(MappedFile held, int atIndex, int bytes, long firstOffset, long endOffset) {
-        close();
-        mapping = held;
-        index = atIndex;
-        length = bytes;
-        baseOffset = firstOffset;
-        nextOffset = endOffset;
-    }
-
-    void rememberSource(Segment segment, int position) {
-        source = segment;
-        origin = position;
-    }
-
-    /**
-     * Returns the position after the last read, when the next read continues it.
-     *
-     * @return a position, -1 when it does not continue the last read
-     */
-    int positionAfter(Segment segment, long fromOffset) {
-        return segment == source && fromOffset == nextOffset ? origin + index + length : -1;
-    }
-
-    /** Hands the batches and the lease over to a tail's window. */
-    void moveTo(TailWindow window) {
-        final Segment segment = Objects.requireNonNull(source);
-        window.begin(held(), segment, origin, index, index + length);
-        if (segment.isCopied()) {
-            window.keepUntilCleared();
-        }
-        close();
-    }
-
-    /** Returns the error for the batch of the last read that starts at this index and cannot be parsed. */
-    StorageException errorAt(int at, InvalidBatchException cause) {
-        final Segment segment = source;
-        final StorageException unsupported = segment == null ? null : segment.unsupportedAt(origin + at);
-        return unsupported != null
-                ? unsupported
-                : Segment.corrupt(
-                        "file=" + (segment == null ? "none" : segment.path()) + ", position=" + (origin + at), cause);
-    }
 
     /**
      * Returns whether a lease is held.
@@ -83,15 +25,7 @@ public final class LogSlice implements AutoCloseable {
      * @return false before the first successful read and after {@link #close()}
      */
     public boolean isOpen() {
-        return mapping != null;
-    }
-
-    private MappedFile held() {
-        final MappedFile held = mapping;
-        if (held == null) {
-            throw new IllegalStateException("the slice holds no lease; read into it first");
-        }
-        return held;
+        return lease.isOpen();
     }
 
     /**
@@ -101,12 +35,12 @@ public final class LogSlice implements AutoCloseable {
      * @throws IllegalStateException if no lease is held
      */
     public DirectBuffer buffer() {
-        return held().buffer();
+        return lease.buffer();
     }
 
     /** Returns where the first batch begins in the buffer. */
     public int index() {
-        return index;
+        return lease.index();
     }
 
     /**
@@ -115,17 +49,17 @@ public final class LogSlice implements AutoCloseable {
      * @return bytes, 0 when no lease is held
      */
     public int length() {
-        return length;
+        return lease.length();
     }
 
     /** Returns the first offset of the first batch, which may be smaller than the one requested. */
     public long baseOffset() {
-        return baseOffset;
+        return lease.baseOffset();
     }
 
     /** Returns the offset after the last batch, at which the next read starts. */
     public long nextOffset() {
-        return nextOffset;
+        return lease.nextOffset();
     }
 
     /**
@@ -135,15 +69,7 @@ public final class LogSlice implements AutoCloseable {
      * @throws IllegalStateException if no lease is held
      */
     public ByteBuffer byteBuffer() {
-        final MappedFile held = held();
-        ByteBuffer cached = view;
-        if (cached == null || viewOf != held) {
-            cached = held.newView();
-            view = cached;
-            viewOf = held;
-        }
-        cached.limit(index + length).position(index);
-        return cached;
+        return lease.byteBuffer();
     }
 
     /**
@@ -153,34 +79,16 @@ public final class LogSlice implements AutoCloseable {
      * @throws IllegalStateException if no lease is held
      */
     public void transferTo(LogSlice other) {
-        if (other == this) {
-            return;
-        }
-        other.take(held(), index, length, baseOffset, nextOffset);
-        other.source = source;
-        other.origin = origin;
-        mapping = null;
-        forget();
+        lease.transferTo(other.lease);
     }
 
     /** Releases the lease, if one is held. */
     @Override
     public void close() {
-        final MappedFile held = mapping;
-        mapping = null;
-        forget();
-        if (held != null) {
-            held.release();
-            if (held.isUnmapped()) {
-                view = null;
-                viewOf = null;
-            }
-        }
+        lease.close();
     }
 
-    /** Empties the slice but preserves index + length for the next read. */
-    private void forget() {
-        index += length;
-        length = 0;
+    SliceLease lease() {
+        return lease;
     }
 }

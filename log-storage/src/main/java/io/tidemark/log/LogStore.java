@@ -1,7 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
-import io.tidemark.log.core.Internals;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.StoreClock;
 import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.FileSystem;
@@ -14,6 +14,7 @@ import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.MappingCache;
+import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.DryRunFileSystem;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.LogLoader;
@@ -21,7 +22,6 @@ import io.tidemark.log.store.LogRemoval;
 import io.tidemark.log.store.LogUse;
 import io.tidemark.log.store.OpenLogs;
 import io.tidemark.log.store.OpenWriters;
-import io.tidemark.log.store.StandaloneLogRunner;
 import io.tidemark.log.store.StoreCleaner;
 import io.tidemark.log.store.StoreListeners;
 import io.tidemark.log.store.StoreLock;
@@ -78,9 +78,6 @@ import org.agrona.concurrent.SystemNanoClock;
  * so the next start runs recovery.
  */
 public final class LogStore implements AutoCloseable {
-    static {
-        Internals.install(new InternalsImpl());
-    }
 
     private final Path directory;
     private final FileSystem fileSystem;
@@ -133,7 +130,7 @@ public final class LogStore implements AutoCloseable {
         this.incarnations = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config, fileSystem);
         this.cleaner = new StoreCleaner(config);
-        this.listeners = new StoreListeners(logs, storeMetadata, writers, this::compact, config.bytesMax());
+        this.listeners = new StoreListeners(logs, storeMetadata, writers, config.bytesMax());
         final StoreContext context = new StoreContext(
                 listeners,
                 cleanup,
@@ -141,7 +138,7 @@ public final class LogStore implements AutoCloseable {
                 clock,
                 lock,
                 config.checkpointInterval().toMillis());
-        this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
+        this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context, listeners);
         this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
         this.memory = new StoreMemory(cache, config.segmentMemoryBytes(), directory);
@@ -225,22 +222,33 @@ public final class LogStore implements AutoCloseable {
         return LogDirectories.failed(what, directory, cause);
     }
 
-    /** Keeps {@link ReserveFiles} from now on, for a standalone log. */
-    void keepReserve() {
+    /** Opens or creates the log of a standalone store. Records without a topic id become part of a new topic. */
+    Log openStandalone(LogConfig config, boolean isShared) {
+        final TopicPartition tp = DirectoryLayout.STANDALONE;
+        final UUID topicId = topicIdOf(tp).orElseGet(() -> assignTopicId(tp));
+        final OpenLog log = openLog(tp, topicId, config, new LogUse(() -> Long.MAX_VALUE, isShared, true), true, false);
         reserveFiles.keep();
+        return handleOf(log);
     }
 
-    UUID newId() {
-        return fileSystem.newId();
-    }
-
-    /** Returns a new topic id for a log that has none; records that are already there become part of that topic. */
-    UUID assignTopicId(TopicPartition tp) {
+    private UUID assignTopicId(TopicPartition tp) {
         try {
             return loader.assignTopicId(tp, newId());
         } catch (final IOException e) {
             throw failed("topic id cannot be written: log=" + tp, e);
         }
+    }
+
+    private Log handleOf(OpenLog log) {
+        return (Log) log.handle(open -> new Log(open, this));
+    }
+
+    void onFailure(OpenLog log, Consumer<StorageException> listener) {
+        listeners.failureListeners().add(log, listener);
+    }
+
+    UUID newId() {
+        return fileSystem.newId();
     }
 
     /** Returns the broker's persisted identity and incarnations. */
@@ -297,7 +305,7 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if an I/O error occurs
      */
     public Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
-        return openLog(tp, topicId, config, new LogUse(retentionLimit, false));
+        return handleOf(openLog(tp, topicId, config, new LogUse(retentionLimit, false, false), true, false));
     }
 
     /**
@@ -306,14 +314,10 @@ public final class LogStore implements AutoCloseable {
      * stored.
      */
     public Log openReplica(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
-        return openLog(tp, topicId, config, new LogUse(retentionLimit, false), false, true);
+        return handleOf(openLog(tp, topicId, config, new LogUse(retentionLimit, false, false), false, true));
     }
 
-    Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LogUse use) {
-        return openLog(tp, topicId, config, use, true, false);
-    }
-
-    private Log openLog(
+    private OpenLog openLog(
             TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings, boolean isReplica) {
         Objects.requireNonNull(tp, "tp");
         Objects.requireNonNull(topicId, "topicId");
@@ -330,7 +334,7 @@ public final class LogStore implements AutoCloseable {
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
-            final Log log = loader.open(tp, topicId, config, use, isReplica);
+            final OpenLog log = loader.open(tp, topicId, config, use, isReplica);
             finishOpening(log, storesSettings);
             logs.add(log);
             storeMetadata.logOpened(log);
@@ -344,11 +348,11 @@ public final class LogStore implements AutoCloseable {
         }
     }
 
-    private void finishOpening(Log log, boolean storesSettings) throws IOException {
+    private void finishOpening(OpenLog log, boolean storesSettings) throws IOException {
         try {
-            log.maintenance().claimFiles();
+            log.active().fileCheck().begin();
             if (storesSettings) {
-                log.maintenance().settings().open(!log.partition().equals(StandaloneLogRunner.STANDALONE));
+                log.storedSettings().open(!log.partition().equals(DirectoryLayout.STANDALONE));
             }
         } catch (final IOException | RuntimeException e) {
             storeMetadata.logOpened(log);
@@ -379,9 +383,9 @@ public final class LogStore implements AutoCloseable {
         final List<TopicPartition> unclean = new ArrayList<>(existing());
         unclean.removeIf(partition -> logs.get(partition) != null || !storeMetadata.needsRecovery(partition));
         // A directory that no broker uses has the only copy of its logs.
-        final LogUse use = new LogUse(() -> Log.NO_OFFSET, false);
-        final BiFunction<TopicPartition, UUID, Log> opener = (tp, id) -> openLog(tp, id, config, use, false, false);
-        return new StoreRecovery(this, opener, listener, unclean.size()).run(unclean, executor);
+        final LogUse use = new LogUse(() -> Log.NO_OFFSET, false, false);
+        final BiFunction<TopicPartition, UUID, OpenLog> opener = (tp, id) -> openLog(tp, id, config, use, false, false);
+        return new StoreRecovery(this::topicIdOf, opener, listener, unclean.size()).run(unclean, executor);
     }
 
     /**
@@ -392,7 +396,7 @@ public final class LogStore implements AutoCloseable {
      */
     public void onOwnerWork(Consumer<Log> listener) {
         Objects.requireNonNull(listener, "listener");
-        listeners.onOwnerWork(listener);
+        listeners.onOwnerWork(log -> listener.accept(handleOf(log)));
     }
 
     /**
@@ -414,7 +418,7 @@ public final class LogStore implements AutoCloseable {
      */
     public void onCorruption(BiPredicate<Log, CorruptLogException> listener) {
         Objects.requireNonNull(listener, "listener");
-        listeners.onCorruption(listener);
+        listeners.onCorruption((log, corruption) -> listener.test(handleOf(log), corruption));
     }
 
     /**
@@ -440,7 +444,7 @@ public final class LogStore implements AutoCloseable {
      * @return bytes of batches
      */
     public long sizeBytes() {
-        return logs.all().stream().mapToLong(Log::sizeBytes).sum();
+        return logs.all().stream().mapToLong(OpenLog::sizeBytes).sum();
     }
 
     /**
@@ -520,9 +524,9 @@ public final class LogStore implements AutoCloseable {
             throw new IllegalArgumentException("retention is negative: log=" + tp + ", age=" + age + ", bytes=" + bytes
                     + "; for no limit use LogConfig.FOREVER and LogConfig.UNLIMITED");
         }
-        final Log log = logs.get(tp);
+        final OpenLog log = logs.get(tp);
         if (log != null) {
-            log.maintenance().retentionRules(new RetentionRules(TimeUnit.MILLISECONDS.convert(age), bytes));
+            log.owners().settings().changeRetention(new RetentionRules(TimeUnit.MILLISECONDS.convert(age), bytes));
         }
     }
 
@@ -538,9 +542,10 @@ public final class LogStore implements AutoCloseable {
      */
     public void reconfigure(TopicPartition tp, LogConfig config) {
         Objects.requireNonNull(config, "config");
-        final Log log = logs.get(tp);
+        final OpenLog log = logs.get(tp);
         if (log != null) {
-            log.maintenance().reconfigure(config);
+            log.storedSettings().reconfigure(config);
+            listeners.sizeLimit().invalidate();
         }
     }
 
@@ -551,7 +556,7 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if not everything could be made durable; the log is closed nevertheless
      */
     public void closeLog(TopicPartition tp) {
-        final Log log = logs.get(tp);
+        final OpenLog log = logs.get(tp);
         if (log != null) {
             log.close();
         }
@@ -701,7 +706,8 @@ public final class LogStore implements AutoCloseable {
         }
     }
 
-    private void compact(Log log) {
+    /** Compacts a log on the calling thread, excluding other maintenance. */
+    void compact(OpenLog log) {
         synchronized (maintenanceLock) {
             requireOpen();
             clock.observe();
@@ -750,7 +756,7 @@ public final class LogStore implements AutoCloseable {
     private void closeAll() {
         cleaner.stop(true);
         StorageException problem = null;
-        for (final Log log : logs.all()) {
+        for (final OpenLog log : logs.all()) {
             try {
                 log.close();
             } catch (final StorageException e) {
@@ -789,7 +795,7 @@ public final class LogStore implements AutoCloseable {
     private void abandonAll() {
         storeMetadata.markUnclean();
         IOException problem = null;
-        for (final Log log : logs.all()) {
+        for (final OpenLog log : logs.all()) {
             try {
                 log.abandon();
             } catch (final IOException e) {

@@ -1,14 +1,21 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.TruncationHistory;
+import io.tidemark.log.core.CleanerProgress;
+import io.tidemark.log.core.FlushPoint;
+import io.tidemark.log.core.LogContext;
+import io.tidemark.log.core.LogOwners;
 import io.tidemark.log.core.LogReader;
-import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.LogSegments;
+import io.tidemark.log.core.LogStatus;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.TailGuard;
 import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.core.TailWindow;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.SliceLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -35,11 +42,15 @@ import org.agrona.DirectBuffer;
  * marker in the log are returned.
  */
 public final class LogTail implements AutoCloseable {
-    private final Log log;
-    private final LogState state;
+    private final OpenLog log;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final CleanerProgress progress;
     private final LogReader reader;
     private final TailPosition position;
-    private final LogSlice slice = new LogSlice();
+    private final SliceLease slice = new SliceLease();
     private final RecordBatch batch = new RecordBatch();
     private final RecordCursor cursor = batch.cursor();
     private final TailWindow window = new TailWindow();
@@ -63,17 +74,19 @@ public final class LogTail implements AutoCloseable {
     /** Whether an error may have left the cursor beyond the position. */
     private boolean isTorn;
 
-    LogTail(Log log, LogState state, long fromOffset) {
-        this(log, state, new TailPosition(fromOffset, state.view().generation(), state.safeBelowAt(fromOffset)));
-    }
-
-    LogTail(Log log, LogState state, TailPosition position) {
+    LogTail(OpenLog log, TailPosition position) {
+        final LogOwners owners = log.owners();
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        progress = owners.progress();
         this.log = log;
-        this.state = state;
-        this.reader = LogReader.forTail(state);
+
+        this.reader = LogReader.forTail(owners, log.reader());
         this.position = position;
-        this.checkedView = state.view();
-        state.signal().opened();
+        this.checkedView = segments.view();
+        status.signal().opened();
     }
 
     /**
@@ -86,8 +99,8 @@ public final class LogTail implements AutoCloseable {
     public LogTail flushedOnly() {
         isFlushedOnly = true;
         discard();
-        if (state.flushedOffset() < state.recoveredEnd()) {
-            log.flush();
+        if (flushPoint.flushedOffset() < segments.recoveredEnd()) {
+            log.flusher().flush();
         }
         return this;
     }
@@ -116,13 +129,13 @@ public final class LogTail implements AutoCloseable {
         enter();
         discard();
         window.shrink();
-        position.reset(offset, state.view().generation(), state.safeBelowAt(offset));
+        position.reset(offset, segments.view().generation(), progress.safeBelowAt(offset));
         guard.leave();
     }
 
     /** Returns the next offset to read. After a truncation below it, that is the log end which the truncation left. */
     public long position() {
-        final TruncationHistory history = state.truncationHistory();
+        final TruncationHistory history = segments.truncationHistory();
         return Math.min(position.offset(), history.lowestEndSince(position.generation()));
     }
 
@@ -205,7 +218,7 @@ public final class LogTail implements AutoCloseable {
     }
 
     private StorageException unreadable(InternalError cause) {
-        return state.unreadable("offset=" + position.offset(), cause);
+        return context.unreadable("offset=" + position.offset(), cause);
     }
 
     /** Copies the available records without waiting, and skips lost ones. */
@@ -272,39 +285,42 @@ public final class LogTail implements AutoCloseable {
             return true;
         }
         final long timeoutNs = TimeUnit.NANOSECONDS.convert(timeout);
-        final long startNs = state.clock().nanoTime();
+        final long startNs = context.storeClock().nanoClock().nanoTime();
         long leftNs = timeoutNs;
-        while (leftNs > 0 && state.signal().await(this::hasChanged, state.clock(), leftNs)) {
-            final boolean hadFailed = state.isFailed();
+        while (leftNs > 0
+                && status.signal().await(this::hasChanged, context.storeClock().nanoClock(), leftNs)) {
+            final boolean hadFailed = status.isFailed();
             if (find() >= 0) {
                 return true;
             }
             if (hadFailed) {
-                throw state.failed("log has failed, so no more records will arrive");
+                throw status.failed("log has failed, so no more records will arrive");
             }
-            leftNs = timeoutNs - (state.clock().nanoTime() - startNs);
+            leftNs = timeoutNs - (context.storeClock().nanoClock().nanoTime() - startNs);
         }
         return false;
     }
 
     /** Whether the log has changed or closed since the last read. */
     private boolean hasChanged() {
-        return visibleEnd() != readEnd || isOutdated() || position.isClosed() || state.isFailed();
+        return visibleEnd() != readEnd || isOutdated() || position.isClosed() || status.isFailed();
     }
 
     private long visibleEnd() {
-        return isFlushedOnly ? state.flushedOffset() : state.view().endOffset();
+        return isFlushedOnly ? flushPoint.flushedOffset() : segments.view().endOffset();
     }
 
     /** Whether the last read may no longer be part of the log. */
     private boolean isOutdated() {
-        final LogView view = state.view();
-        return state.isClosed() || view.generation() != position.generation() || view.startOffset() > position.offset();
+        final LogView view = segments.view();
+        return status.isClosed()
+                || view.generation() != position.generation()
+                || view.startOffset() > position.offset();
     }
 
     private void enter() {
         if (!guard.enter()) {
-            throw new IllegalStateException("tail is closed: log=" + state.partition() + "; open another one");
+            throw new IllegalStateException("tail is closed: log=" + context.partition() + "; open another one");
         }
     }
 
@@ -319,7 +335,11 @@ public final class LogTail implements AutoCloseable {
      * @return its offset, negative when there is none yet
      */
     private long find() {
-        if (isTorn || !guard.isEntered() || state.view() != checkedView || state.isClosed() || position.isClosed()) {
+        if (isTorn
+                || !guard.isEntered()
+                || segments.view() != checkedView
+                || status.isClosed()
+                || position.isClosed()) {
             resume();
         }
         try {
@@ -360,7 +380,7 @@ public final class LogTail implements AutoCloseable {
 
     private void resume() {
         enter();
-        checkedView = state.view();
+        checkedView = segments.view();
         if (isTorn || isOutdated() || !window.resume()) {
             discard();
             isTorn = false;
@@ -418,10 +438,11 @@ public final class LogTail implements AutoCloseable {
         openedAt = batchAt;
         batchAt += batch.wrap(batches, batchAt, batchesEnd - batchAt).sizeInBytes();
         if (LostBatch.is(batches, openedAt)) {
-            position.passLost(batch, state.partition().toString(), skipsLost);
+            position.passLost(batch, context.partition().toString(), skipsLost);
         } else if (batch.isControl()
                 || (batch.isTransactional()
-                        && state.transactions().isAborted(log, state.view().generation(), batch))) {
+                        && reader.transactions()
+                                .isAborted(log.reader()::scan, segments.view().generation(), batch))) {
             position.raise(batch.nextOffset());
         } else {
             batch.streamRecords();
@@ -453,14 +474,14 @@ public final class LogTail implements AutoCloseable {
         discard();
         // Captured before the read, so that any later change is detected.
         readEnd = visibleEnd();
-        final long safeBelow = state.safeBelow();
+        final long safeBelow = progress.safeBelow();
         try {
             if (!reader.readAt(position, isFlushedOnly, slice)) {
                 return false;
             }
-            position.onRead(state.partition(), safeBelow, skipsLost ? 0 : state.removedBelow());
+            position.onRead(context.partition(), safeBelow, skipsLost ? 0 : progress.removedBelow());
             readFrom = slice.index();
-            slice.moveTo(window);
+            window.begin(slice);
             hasRead = true;
             return true;
         } finally {
@@ -483,7 +504,7 @@ public final class LogTail implements AutoCloseable {
                 window.abandon();
             }
         }
-        state.signal().published();
-        state.signal().closed();
+        status.signal().published();
+        status.signal().closed();
     }
 }

@@ -7,7 +7,8 @@ public final class OffsetMismatchException extends RuntimeException {
     private final long expectedOffset;
     private final long endOffset;
 
-    OffsetMismatchException(TopicPartition log, long expectedOffset, long endOffset) {
+    /** Creates the error for a log that ends at another offset than the expected one. */
+    public OffsetMismatchException(TopicPartition log, long expectedOffset, long endOffset) {
         super("the log does not end at the expected offset: log=" + log + ", expectedOffset=" + expectedOffset
                 + ", endOffset=" + endOffset + "; nothing was stored, read to the end and try again");
         this.expectedOffset = expectedOffset;

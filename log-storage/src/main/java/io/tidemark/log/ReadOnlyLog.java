@@ -5,8 +5,8 @@ import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -41,7 +41,7 @@ public final class ReadOnlyLog implements AutoCloseable {
         this.directory = Objects.requireNonNull(directory, "dir");
         this.clock = clock;
         final FileSystem files = WindowsFileSystem.adapt(fileSystem);
-        reader = new DirectoryReader(files, directory, StandaloneLogRunner.STANDALONE);
+        reader = new DirectoryReader(files, directory, DirectoryLayout.STANDALONE);
         positions = new PositionsFile(files, directory);
         // Rejects a directory without a log, and records the log's id.
         reader.startOffset();

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
@@ -52,7 +51,7 @@ class ActiveLogsTest {
 
     private int writers() {
         return (int)
-                logs.stream().filter(log -> LogMaintenance.of(log).hasWriter()).count();
+                logs.stream().filter(log -> log.core().active().isWriting()).count();
     }
 
     private void writeTo(int count) {
@@ -75,7 +74,7 @@ class ActiveLogsTest {
         writeTo(30);
         maintainAfter(120_000);
         assertEquals(30, writers());
-        assertTrue(LogMaintenance.of(logs.get(0)).hasWriter());
+        assertTrue(logs.get(0).core().active().isWriting());
         maintainAfter(240_000);
         assertEquals(10, writers());
     }
@@ -108,8 +107,8 @@ class ActiveLogsTest {
         assertEquals(1, logs.get(2).flushedOffset());
         assertEquals(
                 100,
-                LogMaintenance.of(logs.get(3)).changedMs()
-                        - LogMaintenance.of(logs.get(2)).changedMs());
+                logs.get(3).core().retention().changedMs()
+                        - logs.get(2).core().retention().changedMs());
     }
 
     @Test

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;

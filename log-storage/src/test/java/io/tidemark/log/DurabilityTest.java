@@ -12,7 +12,6 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
-import io.tidemark.log.store.LogUse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -219,7 +218,6 @@ class DurabilityTest {
                 StalledFileSystem.Call.WRITE,
                 path -> isStalling.get() && path.toString().endsWith(".log"));
         final LogConfig config = small(LogDurability.FSYNCED).build();
-        final LogUse shared = new LogUse(() -> Long.MAX_VALUE, true);
         try (LogStore store = LogStore.open(
                 root, LogStoreConfig.defaults(), stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
             final Log log = store.openLog(ORDERS, TOPIC, config, shared);

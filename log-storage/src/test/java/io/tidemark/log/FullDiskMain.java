@@ -9,7 +9,6 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.SystemFileSystem;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

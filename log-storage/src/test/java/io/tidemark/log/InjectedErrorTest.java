@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
-import io.tidemark.log.store.StandaloneLogRunner;
 import io.tidemark.log.thread.InjectedError;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

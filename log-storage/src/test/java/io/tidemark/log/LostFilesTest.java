@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -13,7 +13,6 @@ import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.readonly.DirectoryReader;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

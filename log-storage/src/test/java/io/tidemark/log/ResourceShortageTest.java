@@ -12,7 +12,6 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

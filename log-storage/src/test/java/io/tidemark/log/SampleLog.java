@@ -7,7 +7,6 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
-import io.tidemark.log.store.StandaloneLogRunner;
 import io.tidemark.log.store.StoreSalvage;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
-import io.tidemark.log.store.StandaloneLogRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,6 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.core.LogMaintenance;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -38,9 +37,9 @@ class StoreMemoryTest {
         }
     }
 
-    private static long activeIndexBytes(List<Log> logs) {
+    private static long view().active().indexBytes(List<Log> logs) {
         return logs.stream()
-                .mapToLong(log -> LogMaintenance.of(log).activeIndexBytes())
+                .mapToLong(log -> log.core().view().active().indexBytes())
                 .sum();
     }
 
@@ -57,7 +56,7 @@ class StoreMemoryTest {
 
             append(logs.get(0), 100_000, 1);
 
-            assertTrue(activeIndexBytes(logs) < INDEX_BYTES, "bytes=" + activeIndexBytes(logs));
+            assertTrue(view().active().indexBytes(logs) < INDEX_BYTES, "bytes=" + view().active().indexBytes(logs));
             assertReadable(logs.get(0), 997);
         }
     }
@@ -72,14 +71,14 @@ class StoreMemoryTest {
         try (LogStore store = withSmallIndexes()) {
             final List<Log> logs = open(store, 2, DENSE);
             logs.forEach(log -> append(log, 1, 1));
-            assertTrue(activeIndexBytes(logs) > INDEX_BYTES);
+            assertTrue(view().active().indexBytes(logs) > INDEX_BYTES);
 
             store.maintain();
             logs.forEach(Log::doOwnerWork);
 
-            assertTrue(activeIndexBytes(logs) < INDEX_BYTES);
+            assertTrue(view().active().indexBytes(logs) < INDEX_BYTES);
             assertEquals(1, store.memory().earlyRolls());
-            assertEquals(0, LogMaintenance.of(logs.get(0)).closedSegmentCount());
+            assertEquals(0, logs.get(0).core().view().segmentCount() - 1);
             assertReadable(logs.get(1), 997);
         }
     }
@@ -101,7 +100,7 @@ class StoreMemoryTest {
 
             append(log, 1_000, 3_000);
 
-            final int segments = LogMaintenance.of(log).closedSegmentCount();
+            final int segments = log.core().view().segmentCount() - 1;
             assertTrue(segments < 60, "segments=" + segments);
             assertTrue(store.memory().enlargedSegments() > 0);
             assertReadable(log, 7);
@@ -115,7 +114,7 @@ class StoreMemoryTest {
 
             append(log, 1, 30_000);
 
-            assertEquals(0, LogMaintenance.of(log).writerBufferBytes());
+            assertEquals(0, log.core().active().writer().bufferBytes());
             assertReadable(log, 1);
         }
     }

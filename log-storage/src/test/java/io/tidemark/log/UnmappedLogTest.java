@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
@@ -127,7 +126,7 @@ class UnmappedLogTest {
                 new StalledFileSystem(files, StalledFileSystem.Call.FORCE, path -> path.endsWith(FIRST));
         final Log log = open(stalled.fileSystem(), LogConfig.builder());
         log.append(value(10, 1));
-        final Thread flush = new Thread(LogMaintenance.of(log).backgroundFlush()::run);
+        final Thread flush = new Thread(log.core().backgroundFlush()::run);
         final FutureTask<Boolean> deleted = new FutureTask<>(() -> store.delete(PARTITION, TOPIC_ID));
         final Thread deleter = new Thread(deleted);
         try {

@@ -1,7 +1,7 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.EpochEnd;
-import io.tidemark.log.Log;
+import io.tidemark.log.format.BatchDescriptor;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -47,10 +47,10 @@ public final class LeaderEpochs {
     /**
      * Returns the last epoch that began.
      *
-     * @return an epoch, {@link Log#NO_EPOCH} when there is none
+     * @return an epoch, {@code NO_EPOCH} when there is none
      */
     public int latest() {
-        return epochs.length == 0 ? Log.NO_EPOCH : epochs[epochs.length - 1];
+        return epochs.length == 0 ? BatchDescriptor.NO_EPOCH : epochs[epochs.length - 1];
     }
 
     /** Adds an epoch unless it is at or below the latest, dropping earlier epochs that have no records. */
@@ -102,7 +102,7 @@ public final class LeaderEpochs {
             number--;
         }
         // Called for every fetch. A single allocation site lets escape analysis remove the result object.
-        final int found = number < 0 ? Log.NO_EPOCH : epochs[number];
+        final int found = number < 0 ? BatchDescriptor.NO_EPOCH : epochs[number];
         final long next = number + 1 < epochs.length ? starts[number + 1] : logEndOffset;
         return new EpochEnd(found, number < 0 ? logStartOffset : next);
     }

@@ -24,26 +24,35 @@ public final class BackgroundFlush {
     private static final long FSYNC_POLL_NS = 1_000_000;
     private static final long NEVER = Long.MAX_VALUE;
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final ActiveSegment active;
     private final AtomicInteger fsyncsInFlight = new AtomicInteger();
     private volatile long retryAtMs = Long.MIN_VALUE;
     private long requestedMs = Long.MIN_VALUE;
     private long unflushedBytes;
     private long unflushedSinceMs = NEVER;
 
-    BackgroundFlush(LogState state) {
-        this.state = state;
-        if (state.flushedOffset() >= state.view().endOffset()) {
-            state.view().active().setFlushedSize(state.view().active().size());
+    BackgroundFlush(LogOwners owners, ActiveSegment active) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        this.active = active;
+
+        if (flushPoint.flushedOffset() >= segments.view().endOffset()) {
+            segments.view().active().setFlushedSize(segments.view().active().size());
         }
     }
 
     /** Updates {@link #unflushedBytes} and returns the change. */
     public long count(long nowMs) {
         final long before = unflushedBytes;
-        final LogView view = state.view();
+        final LogView view = segments.view();
         unflushedBytes = 0;
-        if (isUsable()) {
+        if (status.isUsable()) {
             for (int i = view.firstUnsealed(); i < view.segmentCount(); i++) {
                 unflushedBytes += view.segment(i).unflushedBytes();
             }
@@ -63,17 +72,17 @@ public final class BackgroundFlush {
     }
 
     public boolean hasRolled() {
-        final LogView view = state.view();
+        final LogView view = segments.view();
         return view.firstUnsealed() < view.segmentCount() - 1;
     }
 
     public boolean isReady(long nowMs) {
-        return isUsable() && nowMs >= retryAtMs;
+        return status.isUsable() && nowMs >= retryAtMs;
     }
 
     /** Has the next maintenance cycle check this log, even if it does not change. */
     public void checkAgain() {
-        state.changed().set();
+        status.changed().set();
     }
 
     /** Records that a flush of the bytes counted so far was requested. */
@@ -98,10 +107,10 @@ public final class BackgroundFlush {
             }
         } catch (final NoSpaceException e) {
             // No fsync has failed, and the indexes can be written later.
-            retryAtMs = state.storeClock().nowMs() + SPACE_RETRY_MS;
+            retryAtMs = context.storeClock().nowMs() + SPACE_RETRY_MS;
         } catch (final IOException | RuntimeException | Error e) {
             if ((!(e instanceof IOException) && Runner.isOutOfMemory(e)) || NoDescriptorException.explains(e)) {
-                retryAtMs = state.storeClock().nowMs() + DESCRIPTOR_RETRY_MS;
+                retryAtMs = context.storeClock().nowMs() + DESCRIPTOR_RETRY_MS;
             } else {
                 failUnlessClosed(e);
             }
@@ -112,7 +121,7 @@ public final class BackgroundFlush {
     /** On Windows, waits until no fsync keeps a file of the closed log open, so that its directory can be renamed. */
     public void awaitClosedFiles() {
         boolean isInterrupted = false;
-        while (state.files().fileSystem().isWindows() && fsyncsInFlight.get() > 0) {
+        while (context.files().fileSystem().isWindows() && fsyncsInFlight.get() > 0) {
             isInterrupted |= Thread.interrupted();
             LockSupport.parkNanos(FSYNC_POLL_NS);
         }
@@ -123,7 +132,7 @@ public final class BackgroundFlush {
 
     /** Flushes and seals the segments that were rolled before the call, oldest first. */
     void sealRolled() throws IOException {
-        final LogView view = state.view();
+        final LogView view = segments.view();
         int left = view.segmentCount() - 1 - view.firstUnsealed();
         while (left > 0 && flushOldest(false)) {
             left--;
@@ -138,18 +147,18 @@ public final class BackgroundFlush {
         final long truncations;
         final int size;
         final FileHandle file;
-        synchronized (state.flushLock()) {
+        synchronized (status.flushLock()) {
             // Read the end first: only a later view is sure to contain all segments below it.
-            final long end = state.view().endOffset();
-            final LogView view = state.view();
+            final long end = segments.view().endOffset();
+            final LogView view = segments.view();
             final int number = view.firstUnsealed();
             isRolled = number < view.segmentCount() - 1;
-            if (!isUsable() || !(isRolled || includesActive)) {
+            if (!status.isUsable() || !(isRolled || includesActive)) {
                 return false;
             }
             segment = view.segment(number);
             target = isRolled ? Math.min(end, view.segment(number + 1).baseOffset()) : end;
-            truncations = state.truncations();
+            truncations = segments.truncations();
             size = segment.size();
             file = segment.beginForce();
             fsyncsInFlight.incrementAndGet();
@@ -161,15 +170,15 @@ public final class BackgroundFlush {
         } finally {
             fsyncsInFlight.decrementAndGet();
         }
-        synchronized (state.flushLock()) {
-            if (!isUsable() || state.truncations() != truncations) {
+        synchronized (status.flushLock()) {
+            if (!status.isUsable() || segments.truncations() != truncations) {
                 return false;
             }
             syncDirectory();
             segment.setFlushedSize(size);
-            state.setFlushedOffset(Math.max(state.flushedOffset(), target));
+            flushPoint.raise(target, active.isWriting());
             // Retention may have deleted it, or another thread sealed it.
-            if (isRolled && state.view().contains(segment) && !segment.isSealed()) {
+            if (isRolled && segments.view().contains(segment) && !segment.isSealed()) {
                 segment.seal();
             }
             return isRolled;
@@ -179,28 +188,24 @@ public final class BackgroundFlush {
     /** Fails the log before the flush lock is released, because a repeated fsync can falsely succeed. */
     private void syncDirectory() throws IOException {
         try {
-            state.directorySync().sync();
+            flushPoint.directorySync().sync();
         } catch (final NoDescriptorException e) {
             throw e;
         } catch (final IOException e) {
-            throw state.fail("log cannot be flushed to disk", e);
+            throw status.fail("log cannot be flushed to disk", e);
         }
     }
 
     /** A close repeats the fsync of every segment that it keeps, and reports the error itself. */
     private void failUnlessClosed(Throwable cause) {
-        synchronized (state.flushLock()) {
-            if (!state.isClosed()) {
+        synchronized (status.flushLock()) {
+            if (!status.isClosed()) {
                 try {
-                    state.failInBackground("log cannot be flushed to disk", cause);
+                    status.failInBackground("log cannot be flushed to disk", cause);
                 } finally {
-                    state.abortInBackground(cause);
+                    status.abortInBackground(cause);
                 }
             }
         }
-    }
-
-    private boolean isUsable() {
-        return !state.isClosed() && !state.isFailed();
     }
 }

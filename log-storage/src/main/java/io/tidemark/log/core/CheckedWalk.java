@@ -16,10 +16,12 @@ import org.agrona.DirectBuffer;
  * allocation-free unless there is a gap.
  */
 final class CheckedWalk {
-    private final LogState state;
+    private final LogContext context;
+    private final LogSegments segments;
 
-    CheckedWalk(LogState state) {
-        this.state = state;
+    CheckedWalk(LogOwners owners) {
+        context = owners.context();
+        segments = owners.segments();
     }
 
     /**
@@ -108,7 +110,7 @@ final class CheckedWalk {
      * its result.
      */
     long endOf(Segment segment) {
-        final LogView view = state.view();
+        final LogView view = segments.view();
         final int next = view.floor(segment.baseOffset()) + 1;
         return next < view.segmentCount() ? view.segment(next).baseOffset() : view.endOffset();
     }
@@ -118,7 +120,7 @@ final class CheckedWalk {
         try {
             if (!segment.areGapsLegal()
                     && SegmentGaps.mayBeInsideSegments(
-                            state.files().fileSystem(), state.files().directory())) {
+                            context.files().fileSystem(), context.files().directory())) {
                 segment.allowGaps();
             }
             return segment.areGapsLegal();
@@ -136,10 +138,10 @@ final class CheckedWalk {
 
     private boolean mayEndEarly(Segment segment) {
         try {
-            return segment == state.view().active()
+            return segment == segments.view().active()
                     || SegmentGaps.isLegal(
-                            state.files().fileSystem(),
-                            state.files().directory(),
+                            context.files().fileSystem(),
+                            context.files().directory(),
                             segment.baseOffset(),
                             endOf(segment));
         } catch (final IOException e) {
@@ -151,7 +153,7 @@ final class CheckedWalk {
     void requireNoSegmentMissing(Segment segment, long offset) {
         if (!mayEndEarly(segment)) {
             throw SegmentGaps.missing(
-                    state.files().directory(), Math.max(segment.baseOffset(), offset), endOf(segment));
+                    context.files().directory(), Math.max(segment.baseOffset(), offset), endOf(segment));
         }
     }
 
@@ -168,7 +170,7 @@ final class CheckedWalk {
         }
         final long base = BatchDescriptor.baseOffset(buffer, at);
         if (base > expected && mayHaveGaps(segment) && endsTooEarly(segment, buffer, at, size)) {
-            return SegmentGaps.missing(state.files().directory(), expected, endOf(segment));
+            return SegmentGaps.missing(context.files().directory(), expected, endOf(segment));
         }
         return segment.corruptAt(
                 "batch is out of order", at, "field=baseOffset, stored=" + base + ", expectedOffset=" + expected);
@@ -176,6 +178,6 @@ final class CheckedWalk {
 
     private StorageException unreadable(IOException cause) {
         return new StorageException(
-                "log cannot be read: directory=" + state.files().directory() + "; check the disk", cause);
+                "log cannot be read: directory=" + context.files().directory() + "; check the disk", cause);
     }
 }

@@ -2,7 +2,6 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.EpochEnd;
-import io.tidemark.log.Log;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.format.BatchDescriptor;
@@ -12,31 +11,34 @@ import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentScrubber;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Exposes a log's closed segments to the scrubber and the cleaner. Maintenance thread only. */
 public final class ClosedSegments {
-    private final Log log;
-    private final LogState state;
+    private final Predicate<CorruptLogException> mustFail;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final LogSettings settings;
 
-    ClosedSegments(Log log, LogState state) {
-        this.log = log;
-        this.state = state;
+    public ClosedSegments(LogOwners owners, Predicate<CorruptLogException> mustFail) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        settings = owners.settings();
+        this.mustFail = mustFail;
     }
 
     /** Returns the bytes to scrub, or 0 if the log is closed or has failed. */
     public long sizeBytes() {
-        final LogView view = state.view();
-        return isInUse() ? view.sizeBytes() - view.active().size() : 0;
-    }
-
-    private boolean isInUse() {
-        return !state.isClosed() && !state.isFailed();
+        final LogView view = segments.view();
+        return status.isUsable() ? view.sizeBytes() - view.active().size() : 0;
     }
 
     /** Returns the base offset of the segment at a byte position within all closed segments. */
     public long baseOffsetAt(long position) {
-        final LogView view = state.view();
+        final LogView view = segments.view();
         long left = position;
         int number = 0;
         while (number < view.segmentCount() - 1 && left >= view.segment(number).size()) {
@@ -48,27 +50,28 @@ public final class ClosedSegments {
 
     /** Starts scrubbing the next sealed segment, or returns null if there is none. */
     public @Nullable SegmentScrubber scrub(long fromOffset, byte[] piece) {
-        final LogView view = state.view();
+        final LogView view = segments.view();
         int number = view.floor(fromOffset);
         if (view.segment(number).baseOffset() < fromOffset) {
             number++;
         }
-        if (!isInUse()
+        if (!status.isUsable()
                 || number >= view.segmentCount() - 1
                 || !view.segment(number).isSealed()) {
             return null;
         }
         final long endOffset = view.segment(number + 1).baseOffset();
-        return new SegmentScrubber(state.files().fileSystem(), view.segment(number), endOffset, this::isEpochOf, piece);
+        return new SegmentScrubber(
+                context.files().fileSystem(), view.segment(number), endOffset, this::isEpochOf, piece);
     }
 
     /** Epochs before the log start are forgotten, and a log from Kafka may not know its earliest ones. */
     private boolean isEpochOf(int epoch, long baseOffset, long lastOffset) {
-        final EpochEnd own = log.endOffsetForEpoch(epoch);
-        final EpochEnd before = log.endOffsetForEpoch(epoch - 1);
-        return lastOffset < log.logStartOffset()
-                || ((own.epoch() == Log.NO_EPOCH || own.endOffset() > baseOffset)
-                        && (before.epoch() == Log.NO_EPOCH || before.endOffset() <= lastOffset));
+        final EpochEnd own = segments.endOffsetForEpoch(epoch);
+        final EpochEnd before = segments.endOffsetForEpoch(epoch - 1);
+        return lastOffset < segments.view().startOffset()
+                || ((own.epoch() == BatchDescriptor.NO_EPOCH || own.endOffset() > baseOffset)
+                        && (before.epoch() == BatchDescriptor.NO_EPOCH || before.endOffset() <= lastOffset));
     }
 
     /**
@@ -76,7 +79,7 @@ public final class ClosedSegments {
      * deleted records, or keeps readers from finding the log start.
      */
     public boolean skipDeleted(SegmentScrubber scrubber) {
-        final long start = state.view().startOffset();
+        final long start = segments.view().startOffset();
         final Segment segment = scrubber.segment();
         if (scrubber.endOffset() <= start) {
             return scrubber.skipTo(segment.size(), scrubber.endOffset());
@@ -96,7 +99,7 @@ public final class ClosedSegments {
             }
             final long baseOffset = BatchDescriptor.baseOffset(mapping.buffer(), at);
             // After a gap, the lookup may have passed over a batch whose base offset was lowered.
-            return (baseOffset <= start || state.config().cleanupPolicy().compacts())
+            return (baseOffset <= start || settings.config().cleanupPolicy().compacts())
                     && scrubber.skipTo(at, baseOffset);
         } catch (final StorageException | InternalError e) {
             return false;
@@ -107,13 +110,8 @@ public final class ClosedSegments {
         }
     }
 
-    /** Whether the log can be fetched again. A replica's retention is limited by its high watermark. */
-    public boolean isReplica() {
-        return !state.isStandalone() && state.retentionLimit().getAsLong() != Long.MAX_VALUE;
-    }
-
     public boolean holds(Segment segment) {
-        return isInUse() && state.view().contains(segment);
+        return status.isUsable() && segments.view().contains(segment);
     }
 
     /**
@@ -122,9 +120,9 @@ public final class ClosedSegments {
      */
     public @Nullable CorruptLogException checkNoneMissing(Segment segment, long nextOffset, long nextBase)
             throws IOException {
-        final Path directory = state.files().directory();
-        if (Math.max(nextOffset, state.view().startOffset()) >= nextBase
-                || SegmentGaps.isLegal(state.files().fileSystem(), directory, segment.baseOffset(), nextBase)) {
+        final Path directory = context.files().directory();
+        if (Math.max(nextOffset, segments.view().startOffset()) >= nextBase
+                || SegmentGaps.isLegal(context.files().fileSystem(), directory, segment.baseOffset(), nextBase)) {
             return null;
         }
         final CorruptLogException missing = SegmentGaps.missing(directory, nextOffset, nextBase);
@@ -138,9 +136,9 @@ public final class ClosedSegments {
      */
     public void fail(Segment segment, CorruptLogException corruption) {
         // Files are changed under this lock, which is held until the view is updated.
-        synchronized (state.flushLock()) {
-            if (holds(segment) && state.callbacks().mustFail(log, corruption)) {
-                state.fail("log is corrupt", corruption);
+        synchronized (status.flushLock()) {
+            if (holds(segment) && mustFail.test(corruption)) {
+                status.fail("log is corrupt", corruption);
             }
         }
     }

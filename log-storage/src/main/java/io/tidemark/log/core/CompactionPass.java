@@ -34,9 +34,14 @@ import org.jspecify.annotations.Nullable;
 public final class CompactionPass {
     private static final int STEP_BYTES = 1 << 20;
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final LogSettings settings;
+    private final CleanerProgress progress;
     private final LogRetention retention;
     private final SkippedSegments skipped;
+    private final SegmentSwap swap;
     private final long startOffset;
     private final long truncations;
     private final long tombstonesBelow;
@@ -53,23 +58,31 @@ public final class CompactionPass {
     /** Null while nothing in the group has to change. */
     private @Nullable CleanedSegment output;
 
+    /** What all passes of a log use. */
+    record Services(LogRetention retention, SkippedSegments skipped, SegmentSwap swap) {}
+
     /** Requires the flush lock. */
     CompactionPass(
-            LogState state,
-            LogRetention retention,
-            SkippedSegments skipped,
+            LogOwners owners,
+            Services services,
             RecordFilter filter,
             long tombstonesBelow,
             LongConsumer onOpenTransaction) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        settings = owners.settings();
+        progress = owners.progress();
         this.onOpenTransaction = onOpenTransaction;
-        this.state = state;
-        this.retention = retention;
-        this.skipped = skipped;
+
+        retention = services.retention();
+        skipped = services.skipped();
+        swap = services.swap();
         this.filter = filter;
-        startOffset = state.view().startOffset();
+        startOffset = segments.view().startOffset();
         this.tombstonesBelow = tombstonesBelow;
-        truncations = state.truncations();
-        rewriter = new BatchRewriter(reader, state.batchBytesMax());
+        truncations = segments.truncations();
+        rewriter = new BatchRewriter(reader, context.batchBytesMax());
     }
 
     /** Does a bounded amount of work, and returns false when the pass has ended. Call {@link #release} afterwards. */
@@ -81,7 +94,7 @@ public final class CompactionPass {
         try {
             read(segment);
         } catch (final IOException | RuntimeException e) {
-            synchronized (state.flushLock()) {
+            synchronized (status.flushLock()) {
                 if (isGroupValid()) {
                     final CorruptLogException corruption = corruptionOf(segment, e);
                     if (corruption == null) {
@@ -119,15 +132,14 @@ public final class CompactionPass {
     }
 
     private boolean isCancelled() {
-        return state.isClosed()
-                || state.isFailed()
-                || state.truncations() != truncations
-                || !state.config().cleanupPolicy().compacts()
-                || state.tombstoneLimit() < tombstonesBelow;
+        return !status.isUsable()
+                || segments.truncations() != truncations
+                || !settings.config().cleanupPolicy().compacts()
+                || progress.tombstoneLimit() < tombstonesBelow;
     }
 
     private boolean isGroupValid() {
-        return !isCancelled() && state.view().contains(group.get(0));
+        return !isCancelled() && segments.view().contains(group.get(0));
     }
 
     private void skipDeleted() {
@@ -138,11 +150,11 @@ public final class CompactionPass {
 
     /** Selects the next group, or ends the pass and returns false. */
     private boolean nextGroup() throws IOException {
-        synchronized (state.flushLock()) {
+        synchronized (status.flushLock()) {
             if (isCancelled()) {
                 return false;
             }
-            final LogView view = state.view();
+            final LogView view = segments.view();
             passSkipped(view);
             if (isScanning && groupEnd >= filter.endOffset()) {
                 isScanning = false;
@@ -152,11 +164,11 @@ public final class CompactionPass {
             final int first = view.floor(groupEnd);
             final long base = view.segment(first).baseOffset();
             if (base >= filter.endOffset()) {
-                state.removal().removeExpired();
-                state.storeCleanerCheckpoint(skipped.after(
+                swap.finishRemovals();
+                progress.store(skipped.after(
                         filter.endOffset(),
                         filter.firstTombstone(),
-                        state.storeClock().nowMs()));
+                        context.storeClock().nowMs()));
                 if (filter.openTransaction() != Long.MAX_VALUE) {
                     onOpenTransaction.accept(filter.openTransaction());
                 }
@@ -178,10 +190,10 @@ public final class CompactionPass {
     }
 
     private long mergeEnd(long baseOffset) {
-        final LogConfig config = state.config();
+        final LogConfig config = settings.config();
         final long retentionMs =
-                config.cleanupPolicy().deletes() ? state.retentionRules().ageMaxMs() : Long.MAX_VALUE;
-        final LogFacts facts = retention.facts(state.storeClock().nowMs());
+                config.cleanupPolicy().deletes() ? settings.retentionRules().ageMaxMs() : Long.MAX_VALUE;
+        final LogFacts facts = retention.facts(context.storeClock().nowMs());
         final long endOffset = Math.min(filter.endOffset(), skipped.firstFrom(baseOffset));
         return CompactionPolicy.mergeEnd(facts, baseOffset, endOffset, config.segmentBytes(), retentionMs);
     }
@@ -203,7 +215,7 @@ public final class CompactionPass {
         }
         final boolean isLast = group.stream().skip(current + 1L).allMatch(later -> later.size() == 0);
         final long workLimit = reader.workBytes() + STEP_BYTES;
-        try (FileHandle file = state.files().fileSystem().open(segment.path(), OpenMode.READ)) {
+        try (FileHandle file = context.files().fileSystem().open(segment.path(), OpenMode.READ)) {
             while (reader.hasNext()) {
                 if (reader.workBytes() >= workLimit) {
                     return;
@@ -227,10 +239,10 @@ public final class CompactionPass {
 
     /** Merging would hide a missing segment or a lowered offset, because gaps within a segment are legal. */
     private void requireNoneMissing(Segment segment) throws IOException {
-        final Path directory = state.files().directory();
+        final Path directory = context.files().directory();
         final long nextBase = endOfCurrent();
-        if (Math.max(reader.nextOffset(), state.view().startOffset()) < nextBase
-                && !SegmentGaps.isLegal(state.files().fileSystem(), directory, segment.baseOffset(), nextBase)) {
+        if (Math.max(reader.nextOffset(), segments.view().startOffset()) < nextBase
+                && !SegmentGaps.isLegal(context.files().fileSystem(), directory, segment.baseOffset(), nextBase)) {
             throw SegmentGaps.missing(directory, reader.nextOffset(), nextBase);
         }
     }
@@ -246,13 +258,13 @@ public final class CompactionPass {
     /** Creates the copy and reads the group from its start. */
     private void beginOutput() throws IOException {
         final long base = group.get(0).baseOffset();
-        final Path marker = state.files().path(base, SegmentFileName.TRUNCATED);
-        if (state.files().fileSystem().exists(marker)) {
+        final Path marker = context.files().path(base, SegmentFileName.TRUNCATED);
+        if (context.files().fileSystem().exists(marker)) {
             // Recovery would apply the marker to the copy.
             throw new IOException("an earlier truncation is incomplete: file=" + marker + "; open the log again");
         }
         output = new CleanedSegment(
-                state.files(), state.reserve(), base, state.config().segmentBytes());
+                context.files(), context.reserve(), base, settings.config().segmentBytes());
         begin(0);
     }
 
@@ -268,32 +280,32 @@ public final class CompactionPass {
     /** Returns false if the group is no longer part of the log. */
     private boolean install(CleanedSegment copy) throws IOException {
         long modifiedMs = 0;
-        synchronized (state.flushLock()) {
+        synchronized (status.flushLock()) {
             if (!isGroupValid()) {
                 return false;
             }
             for (final Segment source : group) {
-                modifiedMs = Math.max(modifiedMs, state.files().fileSystem().lastModifiedMs(source.path()));
+                modifiedMs = Math.max(modifiedMs, context.files().fileSystem().lastModifiedMs(source.path()));
             }
         }
         final Segment cleaned = copy.finish(modifiedMs);
         boolean isSwapped = false;
         try {
-            synchronized (state.flushLock()) {
+            synchronized (status.flushLock()) {
                 if (isGroupValid()) {
                     // First, so that a reader that finds a tombstone gone also finds this.
-                    state.storeRemovedBelow(filter.removedBelow());
+                    progress.storeRemovedBelow(filter.removedBelow());
                     try {
-                        new SegmentSwap(state).run(group, groupEnd, copy.path(), cleaned);
+                        swap.run(group, groupEnd, copy.path(), cleaned);
                     } finally {
-                        isSwapped = state.view().contains(cleaned);
+                        isSwapped = segments.view().contains(cleaned);
                     }
                 }
             }
         } finally {
             if (isSwapped) {
                 retention.merged(group);
-                state.callbacks().sizeLimit().invalidate();
+                context.callbacks().sizeLimit().invalidate();
                 // Outside the lock: unmapping a deleted file frees its blocks, which would delay flushes.
                 for (final Segment source : group) {
                     source.retire();
@@ -312,7 +324,7 @@ public final class CompactionPass {
             try {
                 copy.close();
                 if (deletes) {
-                    state.files().fileSystem().delete(copy.path());
+                    context.files().fileSystem().delete(copy.path());
                 }
             } catch (final IOException e) {
                 // The next open of the log deletes temporary files.

@@ -47,15 +47,15 @@ final class GroupCommit {
         }
     }
 
-    private final LogState state;
+    private final FlushPoint flushPoint;
     private @Nullable Waiter head;
     private @Nullable Waiter tail;
 
     /** Counts the leader and the released waiters that have not resumed. The queue is empty when it is 0. */
     private int active;
 
-    GroupCommit(LogState state) {
-        this.state = state;
+    GroupCommit(LogOwners owners) {
+        flushPoint = owners.flushPoint();
     }
 
     /**
@@ -91,7 +91,7 @@ final class GroupCommit {
 
     private synchronized @Nullable Waiter removeDurable() {
         // Read under the monitor: an older value could predate a truncation and cover a waiter's reused offset.
-        final long flushed = state.flushedOffset();
+        final long flushed = flushPoint.flushedOffset();
         Waiter durable = null;
         Waiter waiter = head;
         head = null;

@@ -2,17 +2,19 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.AppendRules;
 import io.tidemark.log.BatchBuilder;
-import io.tidemark.log.Log;
 import io.tidemark.log.core.WriterGuard.Write;
+import io.tidemark.log.format.BatchDescriptor;
 import java.util.Objects;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the frequent writes of a log under its {@link WriterGuard}, without allocating. */
 public final class GuardedWrites {
-    private final LongConsumer endCheck;
+    private final LogStatus status;
+    private final LogAppender appender;
+    private final ActiveSegment active;
+    private final Runnable askOwner;
     private final WriterGuard guard;
     private final Write<DirectBuffer, AppendRules> appendBatch;
     private final Write<DirectBuffer, Void> appendReplicated;
@@ -22,10 +24,16 @@ public final class GuardedWrites {
     private final LongSupplier release;
     private final LongSupplier dueWork;
 
-    public GuardedWrites(LogState state, LogAppender appender, WriterGuard guard, LongConsumer endCheck) {
-        this.endCheck = endCheck;
+    /** {@code askOwner} tells the owner thread that it has work. */
+    public GuardedWrites(
+            LogOwners owners, LogAppender appender, ActiveSegment active, WriterGuard guard, Runnable askOwner) {
+        status = owners.status();
+
+        this.appender = appender;
+        this.active = active;
+        this.askOwner = askOwner;
         this.guard = guard;
-        final RecordAppender records = new RecordAppender(state, appender);
+        final RecordAppender records = new RecordAppender(owners, appender);
         appendBatch = (batch, rules, epoch, index, length) -> rules == null
                 ? appender.append(Objects.requireNonNull(batch), index, length, (int) epoch)
                 : appender.append(Objects.requireNonNull(batch), index, length, (int) epoch, rules);
@@ -51,8 +59,8 @@ public final class GuardedWrites {
     }
 
     private void requireEnd(long expectedOffset) {
-        if (expectedOffset != Log.NO_OFFSET) {
-            endCheck.accept(expectedOffset);
+        if (expectedOffset != BatchDescriptor.NO_OFFSET) {
+            appender.requireEnd(expectedOffset);
         }
     }
 
@@ -61,12 +69,12 @@ public final class GuardedWrites {
         return guard.write(appendBatch, batch, rules, leaderEpoch, index, length);
     }
 
-    /** {@link Log#NO_OFFSET} stands for any offset. */
+    /** {@code NO_OFFSET} stands for any offset. */
     public long append(long expectedOffset, byte @Nullable [] key, byte @Nullable [] value) {
         return guard.write(appendRecord, key, value, expectedOffset, 0, 0);
     }
 
-    /** {@link Log#NO_OFFSET} stands for any offset. */
+    /** {@code NO_OFFSET} stands for any offset. */
     public long append(long expectedOffset, BatchBuilder batch) {
         return guard.write(appendBuilt, batch, null, expectedOffset, 0, 0);
     }
@@ -85,5 +93,31 @@ public final class GuardedWrites {
 
     public int doDueWork() {
         return (int) guard.call(dueWork);
+    }
+
+    /** Rolls the active segment, or asks the owner thread to if there is one. Returns the number of work items. */
+    public int roll() {
+        active.requestRoll();
+        return runOwnerWork();
+    }
+
+    /** Like {@link #roll}, but unmaps the active segment if it is flushed. */
+    public int park() {
+        active.requestPark();
+        return runOwnerWork();
+    }
+
+    private int runOwnerWork() {
+        final int[] work = {0};
+        final boolean isDone = guard.tryRun(() -> {
+            // The flush lock excludes a concurrent close.
+            synchronized (status.flushLock()) {
+                work[0] = appender.doDueWork();
+            }
+        });
+        if (!isDone) {
+            askOwner.run();
+        }
+        return work[0];
     }
 }

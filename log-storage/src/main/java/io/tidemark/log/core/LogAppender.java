@@ -4,9 +4,8 @@ import io.tidemark.log.AppendRules;
 import io.tidemark.log.CorruptBatchException;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
-import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogDurability;
+import io.tidemark.log.OffsetMismatchException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TimestampType;
 import io.tidemark.log.codec.SharedRecordStreams;
@@ -16,20 +15,13 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.RecordFields;
-import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.io.internal.StoreFileSystem;
-import io.tidemark.log.layout.SegmentFileName;
-import io.tidemark.log.segment.LogView;
-import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
-import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
 import java.time.Duration;
 import org.agrona.DirectBuffer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Validates and appends batches. All validation precedes the first write. The order is then: write, read back, index,
@@ -40,12 +32,18 @@ public final class LogAppender {
     private static final String GAP_MARKER = "tidemark.gaps";
     private static final int GATHERED_MAX = 1 << 20;
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
     private final SizeLimit sizeLimit;
     private final BatchChecksum checksum = new BatchChecksum();
     private final RecordFields record = new RecordFields();
     private final AppendTimeStamp stamp = new AppendTimeStamp();
-    private final boolean isGathering;
+    private final ActiveSegment active;
+    private final TransactionMarkers transactions;
+    private final Runnable settle = this::settle;
     private AppendRules configured;
     /** Taken after the flush lock. */
     private final Object holdLock = new Object();
@@ -56,23 +54,30 @@ public final class LogAppender {
     private long appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
     /** The length of the last batch that found no space, or 0 once there is space for it. */
     private int rejectedLength;
-    /** The log end including buffered batches; {@link Log#NO_OFFSET} if there are none. */
-    private volatile long gatheredEnd = Log.NO_OFFSET;
+    /** The log end including buffered batches; {@code NO_OFFSET} if there are none. */
+    private volatile long gatheredEnd = BatchDescriptor.NO_OFFSET;
 
-    public LogAppender(LogState state) {
-        this.state = state;
-        sizeLimit = state.callbacks().sizeLimit();
-        isGathering = state.config().durability() == LogDurability.FSYNCED;
+    public LogAppender(LogOwners owners, ActiveSegment active, TransactionMarkers transactions) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        this.active = active;
+        this.transactions = transactions;
+
+        sizeLimit = context.callbacks().sizeLimit();
+
         configured = new AppendRules(
-                state.batchBytesMax(),
-                state.config().timestampType(),
-                state.config().timestampDifferenceMax());
+                context.batchBytesMax(),
+                settings.config().timestampType(),
+                settings.config().timestampDifferenceMax());
     }
 
     /** Returns the next offset, counting buffered batches. Thread-safe. */
     public long end() {
         final long gathered = gatheredEnd;
-        return gathered == Log.NO_OFFSET ? state.view().endOffset() : gathered;
+        return gathered == BatchDescriptor.NO_OFFSET ? segments.view().endOffset() : gathered;
     }
 
     public long lastAppendTimeMs() {
@@ -82,7 +87,7 @@ public final class LogAppender {
     /** Buffers appends until {@link #release}, if the durability mode supports it. */
     public void hold() {
         synchronized (holdLock) {
-            isHeld = isGathering;
+            isHeld = active.isGathering();
         }
     }
 
@@ -95,7 +100,7 @@ public final class LogAppender {
 
     /** Writes the batches of a hold, which continues. Thread-safe. */
     public void writeHeld() {
-        if (gatheredEnd != Log.NO_OFFSET) {
+        if (gatheredEnd != BatchDescriptor.NO_OFFSET) {
             synchronized (holdLock) {
                 if (isHeld) {
                     writeGathered();
@@ -119,21 +124,21 @@ public final class LogAppender {
     }
 
     private void writeGathered() {
-        final SegmentWriter writer = state.writer();
-        if (gatheredEnd == Log.NO_OFFSET || writer == null) {
+        final SegmentWriter writer = active.writer();
+        if (gatheredEnd == BatchDescriptor.NO_OFFSET || writer == null) {
             return;
         }
-        if (state.isFailed()) {
-            state.requireWritable();
+        if (status.isFailed()) {
+            status.requireWritable();
         }
         try {
             writer.writeGathered();
         } catch (final IOException e) {
             // The write may be partial, so even a full disk fails the log. Recovery truncates it.
-            throw state.fail("batches cannot be written", e);
+            throw status.fail("batches cannot be written", e);
         }
-        state.publishEnd(gatheredEnd);
-        gatheredEnd = Log.NO_OFFSET;
+        segments.publishEnd(gatheredEnd);
+        gatheredEnd = BatchDescriptor.NO_OFFSET;
     }
 
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
@@ -142,7 +147,7 @@ public final class LogAppender {
 
     /** Only the timestamp type changes when an open log is reconfigured. */
     private AppendRules configuredRules() {
-        final TimestampType type = state.config().timestampType();
+        final TimestampType type = settings.config().timestampType();
         if (type != configured.timestampType()) {
             configured = new AppendRules(configured.batchBytesMax(), type, configured.timestampDifferenceMax());
         }
@@ -150,7 +155,7 @@ public final class LogAppender {
     }
 
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
-        state.requireWritable();
+        status.requireWritable();
         BatchDefect defect = checked(batch, index, length, rules.batchBytesMax());
         if (defect == BatchDefect.NONE && BatchDescriptor.sizeInBytes(batch, index) != length) {
             defect = BatchDefect.BAD_LENGTH;
@@ -169,13 +174,13 @@ public final class LogAppender {
 
     /** Appends a batch that a builder has just encoded and checksummed, so only this log's limits need checking. */
     long appendBuilt(DirectBuffer batch, int length) {
-        final int leaderEpoch = Math.max(0, state.epochs().latest());
-        if (length > state.batchBytesMax()
+        final int leaderEpoch = Math.max(0, segments.epochs().latest());
+        if (length > context.batchBytesMax()
                 || BatchDescriptor.codec(batch, 0) != 0
-                || state.config().cleanupPolicy().compacts()) {
+                || settings.config().cleanupPolicy().compacts()) {
             return append(batch, 0, length, leaderEpoch);
         }
-        state.requireWritable();
+        status.requireWritable();
         return appendValid(batch, 0, length, leaderEpoch, configuredRules());
     }
 
@@ -185,8 +190,8 @@ public final class LogAppender {
         if (baseOffset > Long.MAX_VALUE - 1 - count) {
             throw rejected(BatchDefect.BAD_OFFSET, batch, index, length, rules.batchBytesMax());
         }
-        if (sizeLimit.appliesTo(state.config())) {
-            sizeLimit.take(state.partition(), length);
+        if (sizeLimit.appliesTo(settings.config())) {
+            sizeLimit.take(context.partition(), length);
         }
         rollForSizeLimit();
         startEpoch(leaderEpoch);
@@ -201,13 +206,13 @@ public final class LogAppender {
     private void announceMarker(DirectBuffer batch, int index) {
         if ((BatchDescriptor.attributes(batch, index) & BatchDescriptor.CONTROL_MASK) != 0) {
             settle();
-            state.transactions().onMarkerAppended();
+            transactions.onMarkerAppended();
         }
     }
 
     private void rollForSizeLimit() {
-        if (sizeLimit.rollsEarly(state) && state.view().active().size() >= sizeLimit.segmentBytesMax()) {
-            state.setRollRequested(true);
+        if (sizeLimit.rollsEarly(settings) && segments.view().active().size() >= sizeLimit.segmentBytesMax()) {
+            active.requestRoll();
         }
     }
 
@@ -215,13 +220,13 @@ public final class LogAppender {
         if (differenceMax.compareTo(LogConfig.FOREVER) >= 0) {
             return false;
         }
-        final long nowMs = state.storeClock().wallClock().time();
+        final long nowMs = context.storeClock().wallClock().time();
         return Math.max(timestamp, nowMs) - Math.min(timestamp, nowMs) > differenceMax.toMillis();
     }
 
     /** The leader parses the records under every codec, so that unreadable ones never enter the log. */
     private BatchDefect checkRecords(DirectBuffer batch, int index, int length) {
-        final boolean requiresKeys = state.config().cleanupPolicy().compacts();
+        final boolean requiresKeys = settings.config().cleanupPolicy().compacts();
         if (BatchDescriptor.codec(batch, index) != 0) {
             return SharedRecordStreams.check(batch, index, length, requiresKeys);
         }
@@ -233,7 +238,7 @@ public final class LogAppender {
     }
 
     public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
-        state.requireWritable();
+        status.requireWritable();
         int at = index;
         int left = length;
         while (left > 0) {
@@ -244,17 +249,17 @@ public final class LogAppender {
             }
             final long end = end();
             if (defect != BatchDefect.NONE) {
-                throw rejected(defect, batches, at, left, state.batchBytesMax());
+                throw rejected(defect, batches, at, left, context.batchBytesMax());
             }
             final long baseOffset = BatchDescriptor.baseOffset(batches, at);
             final int epoch = BatchDescriptor.leaderEpoch(batches, at);
-            if (epoch < state.epochs().latest()) {
+            if (epoch < segments.epochs().latest()) {
                 // Discard epochs in which this replica led but wrote nothing; only records constrain the epoch order.
-                state.changeEpochs(epochs -> epochs.truncatedTo(end));
+                segments.changeEpochs(epochs -> epochs.truncatedTo(end));
             }
-            final int latest = state.epochs().latest();
+            final int latest = segments.epochs().latest();
             if (baseOffset < end || epoch < latest || epoch > maxEpoch) {
-                throw new InvalidBatchException("replicated batch does not continue the log: log=" + state.partition()
+                throw new InvalidBatchException("replicated batch does not continue the log: log=" + context.partition()
                         + ", baseOffset=" + baseOffset + ", logEndOffset=" + end + ", leaderEpoch=" + epoch
                         + ", latestEpoch=" + latest + ", maxEpoch=" + maxEpoch
                         + "; nothing of it was stored, fetch from the log's end in the current epoch");
@@ -265,7 +270,7 @@ public final class LogAppender {
             }
             rollForSizeLimit();
             if (epoch > latest) {
-                state.changeEpochs(epochs -> epochs.with(epoch, baseOffset));
+                segments.changeEpochs(epochs -> epochs.with(epoch, baseOffset));
             }
             store(batches, at, size, baseOffset, epoch, false);
             announceMarker(batches, at);
@@ -278,18 +283,18 @@ public final class LogAppender {
     /** Tells offline tools that offsets are missing because the leader had compacted them, whatever the policy is. */
     private void markGap() {
         try {
-            state.files()
+            context.files()
                     .fileSystem()
-                    .open(state.files().directory().resolve(GAP_MARKER), OpenMode.CREATE)
+                    .open(context.files().directory().resolve(GAP_MARKER), OpenMode.CREATE)
                     .close();
-            state.directorySync().changed();
+            flushPoint.directorySync().changed();
             hasGapMarker = true;
         } catch (final NoSpaceException e) {
-            throw state.diskFull(e);
+            throw context.diskFull(e);
         } catch (final NoDescriptorException e) {
-            throw state.noDescriptor("batch was not appended", e);
+            throw context.noDescriptor("batch was not appended", e);
         } catch (final IOException e) {
-            throw state.fail("batch cannot be appended", e);
+            throw status.fail("batch cannot be appended", e);
         }
     }
 
@@ -306,7 +311,7 @@ public final class LogAppender {
 
     private InvalidBatchException rejected(
             BatchDefect defect, DirectBuffer batch, int index, int length, int bytesMax) {
-        final String message = defect.textAt(batch, index, length) + ": log=" + state.partition() + ", logEndOffset="
+        final String message = defect.textAt(batch, index, length) + ": log=" + context.partition() + ", logEndOffset="
                 + end() + ", index=" + index + ", length=" + length + ", batchBytesMax="
                 + bytesMax
                 + "; nothing of the batch was stored, "
@@ -315,14 +320,14 @@ public final class LogAppender {
     }
 
     public void startEpoch(int leaderEpoch) {
-        final int latest = state.epochs().latest();
+        final int latest = segments.epochs().latest();
         if (leaderEpoch < 0 || leaderEpoch < latest) {
-            throw new IllegalArgumentException("leader epoch is below the latest epoch: log=" + state.partition()
+            throw new IllegalArgumentException("leader epoch is below the latest epoch: log=" + context.partition()
                     + ", leaderEpoch=" + leaderEpoch + ", latestEpoch=" + latest + "; only a newer leader may append");
         }
         if (leaderEpoch > latest) {
             final long end = end();
-            state.changeEpochs(epochs -> epochs.with(leaderEpoch, end));
+            segments.changeEpochs(epochs -> epochs.with(leaderEpoch, end));
         }
     }
 
@@ -343,15 +348,15 @@ public final class LogAppender {
         boolean isPublishing = false;
         try {
             final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
-            appendTimeMs = isStamped ? state.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
+            appendTimeMs = isStamped ? context.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
             final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
             if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
-                throw state.fail("write to mapped memory failed verification", null);
+                throw status.fail("write to mapped memory failed verification", null);
             }
             isPublishing = true;
             writer.publish(lastOffset, length);
             if (!writer.gathers()) {
-                state.publishEnd(lastOffset + 1);
+                segments.publishEnd(lastOffset + 1);
                 return;
             }
             gatheredEnd = lastOffset + 1;
@@ -360,30 +365,30 @@ public final class LogAppender {
             }
         } catch (final NoSpaceException e) {
             rejectedLength = length;
-            throw state.diskFull(e);
+            throw context.diskFull(e);
         } catch (final NoDescriptorException e) {
             rejectedLength = length;
-            throw state.noDescriptor("batch was not appended", e);
+            throw context.noDescriptor("batch was not appended", e);
 
         } catch (final IOException | CorruptLogException e) {
-            throw state.fail("batch cannot be appended", e);
+            throw status.fail("batch cannot be appended", e);
         } catch (final StorageException e) {
             // Loading the indexes of a parked segment opens files too.
-            if (!NoDescriptorException.explains(e) || state.isFailed()) {
+            if (!NoDescriptorException.explains(e) || status.isFailed()) {
                 throw e;
             }
             rejectedLength = length;
-            throw state.noDescriptor("batch was not appended", e);
+            throw context.noDescriptor("batch was not appended", e);
         } catch (final InternalError e) {
             // A mapped page is inaccessible. The JVM may throw this some time after the access.
-            throw state.fail("mapped memory cannot be accessed", e);
+            throw status.fail("mapped memory cannot be accessed", e);
         } catch (final Error e) {
             // Unpublished bytes are overwritten by the next batch. There may be no stack for a call.
-            if (isPublishing && state.failure == null) {
-                state.failure = e;
+            if (isPublishing && status.failure == null) {
+                status.failure = e;
             }
-            if (state.failure != null && e instanceof OutOfMemoryError) {
-                throw state.fail("batch cannot be appended", e);
+            if (status.failure != null && e instanceof OutOfMemoryError) {
+                throw status.fail("batch cannot be appended", e);
             }
             throw e;
         }
@@ -391,11 +396,11 @@ public final class LogAppender {
 
     /** Repeats the allocation that last failed, and returns whether it succeeded. */
     public boolean retryAllocation() {
-        state.requireWritable();
+        status.requireWritable();
         if (rejectedLength == 0) {
             return true;
         }
-        if (state.reserve().isLow()) {
+        if (context.reserve().isLow()) {
             return false;
         }
         try {
@@ -407,7 +412,7 @@ public final class LogAppender {
         } catch (final NoSpaceException | NoDescriptorException e) {
             return false;
         } catch (final IOException | CorruptLogException | InternalError e) {
-            throw state.fail("space cannot be allocated", e);
+            throw status.fail("space cannot be allocated", e);
         } catch (final StorageException e) {
             if (!NoDescriptorException.explains(e)) {
                 throw e;
@@ -417,186 +422,20 @@ public final class LogAppender {
     }
 
     private SegmentWriter writerFor(int length, long baseOffset, long lastOffset) throws IOException {
-        SegmentWriter writer = state.writer();
-        if (writer != null && writer.isEmptyAndSmallerThan(length)) {
-            // An empty segment cannot roll, so map it again with room for the batch.
-            stop(writer);
-            writer = null;
-        }
-        if (writer == null) {
-            Headroom.requireStack();
-            state.callbacks().writerOpens();
-            state.fileCheck().requireActive();
-            writer = writerOf(state.view().active(), state.view().active().size() == 0 ? length : 0);
-            state.fileCheck().track(writer.segment());
-            state.setWriter(writer);
-        }
+        final long end = end();
         // A replicated batch may follow a gap, which recovery would mistake for a lost file if it lay between segments.
-        final long nextBase = lastOffset - end() > Integer.MAX_VALUE ? baseOffset : end();
-        if (state.isRollRequested()) {
-            state.setRollRequested(false);
-            if (writer.segment().size() > 0) {
-                return roll(writer, length, nextBase);
-            }
-        }
-        return writer.mustRoll(length, lastOffset) ? roll(writer, length, nextBase) : writer;
+        return active.writerFor(length, lastOffset - end > Integer.MAX_VALUE ? baseOffset : end, lastOffset, settle);
     }
 
-    private void stop(SegmentWriter writer) throws IOException {
-        Headroom.requireStack();
-        try {
-            writer.stop();
-            writer.segment().unpin();
-            state.setWriter(null);
-        } catch (final RuntimeException | Error e) {
-            state.abort(e);
-            throw e;
-        }
+    int doDueWork() {
+        return active.doDueWork(settle);
     }
 
-    /** A batch above the segment size gets a segment of its own. */
-    private SegmentWriter writerOf(Segment segment, int firstBatchBytes) throws IOException {
-        final int segmentBytes =
-                state.files().cache().segmentBytes(state.config().segmentBytes(), state.view());
-        return new SegmentWriter(
-                segment,
-                new SegmentWriter.Settings(
-                        Math.max(segmentBytes, firstBatchBytes),
-                        state.config().indexIntervalBytes(),
-                        LogConfig.EXTENT_BYTES_MIN,
-                        state.config().extentBytes(),
-                        state.reserve(),
-                        isGathering));
-    }
-
-    /**
-     * Rolls to a new segment, allocating it first so that a full disk changes nothing. The old segment is trimmed
-     * immediately, so recovery can treat an untrimmed non-final segment as evidence of data loss.
-     */
-    private SegmentWriter roll(SegmentWriter old, int length, long baseOffset) throws IOException {
-        Headroom.requireStack();
-        state.fileCheck().requireActive();
-        final Segment segment = Segment.empty(state.files(), baseOffset);
-        // Usually a no-op, unless maintenance is a segment behind or this is the first roll.
-        state.directorySync().sync();
-        try {
-            return rollTo(segment, old, length);
-        } catch (final InternalError e) {
-            // The caller fails the log with its own message.
-            throw e;
-        } catch (final RuntimeException | Error e) {
-            state.abort(e);
-            throw e;
+    /** Throws unless the next record would get this offset. */
+    void requireEnd(long expectedOffset) {
+        status.requireWritable();
+        if (end() != expectedOffset) {
+            throw new OffsetMismatchException(context.partition(), expectedOffset, end());
         }
-    }
-
-    private SegmentWriter rollTo(Segment segment, SegmentWriter old, int length) throws IOException {
-        final FileSystem fileSystem = state.files().fileSystem();
-        SegmentWriter writer = null;
-        try {
-            fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
-            writer = writerOf(segment, length);
-            writer.reserve(length);
-        } catch (final IOException | InternalError e) {
-            undo(segment, writer);
-            throw e;
-        }
-        boolean isOldStopped = false;
-        try {
-            settle();
-            old.stop();
-            old.segment().unpin();
-            isOldStopped = true;
-        } catch (final NoSpaceException e) {
-            // Trimming can need space on a copy-on-write file system. The old segment stays active.
-            fileSystem.delete(segment.path());
-            throw e;
-        } finally {
-            if (!isOldStopped) {
-                // The segment is not in the view yet, so closing the failed log would leak it.
-                segment.retire();
-            }
-        }
-        state.directorySync().changed();
-        state.roll(segment);
-        state.setWriter(writer);
-        return writer;
-    }
-
-    public int doDueWork() {
-        final boolean mustRoll = state.isRollRequested();
-        final boolean mustPark = state.isParkRequested();
-        state.setRollRequested(false);
-        state.setParkRequested(false);
-        if (state.isClosed() || state.isFailed()) {
-            return 0;
-        }
-        settle();
-        try {
-            return (mustRoll ? rollIdle() : 0) + (mustPark ? park() : 0);
-        } catch (final NoSpaceException | NoDescriptorException e) {
-            // Nothing happened; maintenance will ask again.
-            return 0;
-        } catch (final IOException e) {
-            throw state.fail("active segment cannot be released", e);
-        }
-    }
-
-    /** Releases the mapping so that maintenance can close the file. The next append reopens both. */
-    private int park() throws IOException {
-        final SegmentWriter writer = state.writer();
-        if (writer == null || state.flushedOffset() < state.view().endOffset()) {
-            return 0;
-        }
-        state.fileCheck().requireActive();
-        stop(writer);
-        state.setParked(true);
-        return 1;
-    }
-
-    /** Rolls without preallocating; the first batch allocates the blocks. */
-    private int rollIdle() throws IOException {
-        final LogView view = state.view();
-        final Segment active = view.active();
-        if (active.size() == 0) {
-            return 0;
-        }
-        Headroom.requireStack();
-        state.fileCheck().requireActive();
-        final Segment segment = Segment.empty(state.files(), view.endOffset());
-        try {
-            rollIdleTo(segment, active);
-            return 1;
-        } catch (final RuntimeException | Error e) {
-            state.abort(e);
-            throw e;
-        }
-    }
-
-    private void rollIdleTo(Segment segment, Segment active) throws IOException {
-        StoreFileSystem.createSegment(state.files().fileSystem(), segment.path());
-        final SegmentWriter writer = state.writer();
-        if (writer != null) {
-            try {
-                writer.stop();
-            } catch (final NoSpaceException | NoDescriptorException e) {
-                // Appends continue in the old segment, which recovery would truncate at the base of the new one.
-                undo(segment, null);
-                throw e;
-            }
-        }
-        active.unpin();
-        state.directorySync().changed();
-        state.roll(segment);
-        state.setWriter(null);
-    }
-
-    private void undo(Segment segment, @Nullable SegmentWriter writer) throws IOException {
-        if (writer != null) {
-            writer.abandon();
-        }
-        segment.retire();
-        state.files().fileSystem().delete(segment.path());
-        state.files().fileSystem().delete(state.files().path(segment.baseOffset(), SegmentFileName.INDEX));
     }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.DiskFullException;
-import io.tidemark.log.Log;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.compaction.CompactionPolicy;
@@ -10,6 +9,7 @@ import io.tidemark.log.compaction.RecordFilter;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.thread.Headroom;
@@ -22,8 +22,17 @@ public final class LogCleaner {
     private static final long RETRY_MS = 30_000;
     private static final long MEMORY_RETRY_MS = 1_000;
 
-    private final Log log;
-    private final LogState state;
+    private final LogOwners owners;
+    private final GuardedWrites writes;
+    private final TransactionMarkers transactions;
+    private final LogReader reader;
+    private final CompactionPass.Services services;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final CleanerProgress progress;
     private final LogRetention retention;
     private final SkippedSegments skipped;
     private long retryAtMs = Long.MIN_VALUE;
@@ -38,16 +47,32 @@ public final class LogCleaner {
     /** Where a pass stopped. It holds until the log is truncated or a marker arrives. */
     private record OpenTransaction(long offset, long truncations, long markersAppended) {}
 
-    LogCleaner(Log log, LogState state, LogRetention retention, ClosedSegments closedSegments) {
-        this.log = log;
-        this.state = state;
+    public LogCleaner(
+            LogOwners owners,
+            LogReader reader,
+            GuardedWrites writes,
+            LogRetention retention,
+            ClosedSegments closedSegments,
+            SegmentSwap swap) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        progress = owners.progress();
+        this.owners = owners;
+        this.reader = reader;
+        this.writes = writes;
+        transactions = reader.transactions();
+
         this.retention = retention;
-        skipped = new SkippedSegments(state, closedSegments);
+        skipped = new SkippedSegments(owners, closedSegments);
+        services = new CompactionPass.Services(retention, skipped, swap);
     }
 
     /** Whether background compaction applies to the log now. */
     public boolean isEnabled(long nowMs) {
-        return state.config().cleanupPolicy().compacts() && nowMs >= retryAtMs;
+        return settings.config().cleanupPolicy().compacts() && nowMs >= retryAtMs;
     }
 
     /**
@@ -63,7 +88,7 @@ public final class LogCleaner {
         wantedBelow = count > active ? facts.endOffset() : facts.baseOffset(count);
         if (facts.sizeBytes(active) > (count > active ? 0 : activeBytesMax)) {
             try {
-                LogMaintenance.of(log).rollIfDue(true, nowMs);
+                writes.roll();
             } catch (final StorageException e) {
                 // The log has failed, which its next use reports.
             }
@@ -74,10 +99,9 @@ public final class LogCleaner {
     /** Whether the compaction that {@link #force} asked for is incomplete and can continue. */
     public boolean isForced(long nowMs) {
         return isEnabled(nowMs)
-                && !state.isClosed()
-                && !state.isFailed()
+                && status.isUsable()
                 && !isAtOpenTransaction()
-                && reachedOffset() < Math.min(wantedBelow, log.logEndOffset());
+                && reachedOffset() < Math.min(wantedBelow, segments.view().endOffset());
     }
 
     /** Returns the size of the segments that a forced compaction would compact for the first time. */
@@ -91,7 +115,7 @@ public final class LogCleaner {
 
     /** Counts the oldest segments, including the active one, that no lag or transaction keeps from compaction. */
     private int compactableSegments(LogFacts facts, long nowMs) {
-        final long lagMs = state.config().compactionLagMin().toMillis();
+        final long lagMs = settings.config().compactionLagMin().toMillis();
         final boolean isStopped = isAtOpenTransaction();
         int count = 0;
         while (count < facts.segmentCount()
@@ -103,7 +127,7 @@ public final class LogCleaner {
 
     /** The cleaned offset, or a higher one if corrupt segments were skipped. */
     private long reachedOffset() {
-        return Math.max(log.cleanedOffset(), skipped.reachedOffset());
+        return Math.max(progress.cleanedOffset(), skipped.reachedOffset());
     }
 
     private boolean isDirty(LogFacts facts, int segment) {
@@ -115,16 +139,16 @@ public final class LogCleaner {
         final OpenTransaction open = openTransaction;
         return open != null
                 && open.offset == reachedOffset()
-                && open.truncations == state.truncations()
-                && open.markersAppended == state.transactions().markersAppended();
+                && open.truncations == segments.truncations()
+                && open.markersAppended == transactions.markersAppended();
     }
 
     private void stopAt(OpenTransaction open) {
         if (openTransaction == null || openTransaction.offset != open.offset) {
-            System.getLogger(Log.class.getName())
+            System.getLogger(LoggerNames.LOG)
                     .log(
                             System.Logger.Level.WARNING,
-                            "compaction stops at an open Kafka transaction: log=" + state.partition() + ", offset="
+                            "compaction stops at an open Kafka transaction: log=" + context.partition() + ", offset="
                                     + open.offset + "; the log keeps growing: end the transaction in Kafka and copy the"
                                     + " log again, or delete the records up to the transaction's last");
         }
@@ -133,23 +157,20 @@ public final class LogCleaner {
 
     /** Returns the pass that is due, or null. The dirty ratio is ignored until {@code forcedBelow} is cleaned. */
     public @Nullable CompactionPass begin(long memoryBytes, long forcedBelow) throws IOException {
-        synchronized (state.flushLock()) {
-            if (state.isClosed()
-                    || state.isFailed()
-                    || !state.config().cleanupPolicy().compacts()
-                    || isAtOpenTransaction()) {
+        synchronized (status.flushLock()) {
+            if (!status.isUsable() || !settings.config().cleanupPolicy().compacts() || isAtOpenTransaction()) {
                 return null;
             }
             createCheckpoint();
-            state.storeRemovedBelow(state.removedBelow());
+            progress.storeRemovedBelow(progress.removedBelow());
             skipped.refresh();
-            final long tombstoneLimit = state.tombstoneLimit();
+            final long tombstoneLimit = progress.tombstoneLimit();
             storeTombstoneLimit(tombstoneLimit);
-            final long nowMs = state.storeClock().nowMs();
-            final LogView view = state.view();
+            final long nowMs = context.storeClock().nowMs();
+            final LogView view = segments.view();
             final CompactionPolicy.Plan plan = CompactionPolicy.plan(
                     retention.facts(nowMs),
-                    state.config(),
+                    settings.config(),
                     skipped.progress(),
                     new CompactionPolicy.Limits(stableOffset(view), Math.min(tombstoneLimit, skipped.first())),
                     reachedOffset() < Math.max(forcedBelow, wantedBelow),
@@ -160,14 +181,13 @@ public final class LogCleaner {
             final RecordFilter filter = new RecordFilter(
                     plan,
                     view.startOffset(),
-                    new KeyMap(memoryBytes, state.clock().nanoTime()),
-                    batch -> state.transactions().outcome(log, view.generation(), batch));
-            final long truncations = state.truncations();
-            final long markers = state.transactions().markersAppended();
+                    new KeyMap(memoryBytes, context.storeClock().nanoClock().nanoTime()),
+                    batch -> transactions.outcome(reader::scan, view.generation(), batch));
+            final long truncations = segments.truncations();
+            final long markers = transactions.markersAppended();
             return new CompactionPass(
-                    state,
-                    retention,
-                    skipped,
+                    owners,
+                    services,
                     filter,
                     plan.tombstonesBelow(),
                     offset -> stopAt(new OpenTransaction(offset, truncations, markers)));
@@ -176,10 +196,10 @@ public final class LogCleaner {
 
     /** Precedes the removal of tombstones, so that a restarted leader still detects a replica that missed them. */
     private void storeTombstoneLimit(long limit) throws IOException {
-        final CleanerCheckpoint checkpoint = state.cleanerCheckpoint();
+        final CleanerCheckpoint checkpoint = progress.checkpoint();
         final long reached = Math.min(limit, checkpoint.cleanedOffset());
         if (limit != Long.MAX_VALUE && reached > checkpoint.tombstoneLimit()) {
-            state.storeCleanerCheckpoint(checkpoint.withTombstoneLimit(reached));
+            progress.store(checkpoint.withTombstoneLimit(reached));
         }
     }
 
@@ -188,12 +208,12 @@ public final class LogCleaner {
         int count = 0;
         while (count < view.segmentCount() - 1
                 && view.segment(count).isSealed()
-                && !state.cleanup().isPending(view.segment(count).path())) {
+                && !context.cleanup().isPending(view.segment(count).path())) {
             count++;
         }
         return Math.min(
                 view.segment(count).baseOffset(),
-                Math.min(state.flushedOffset(), state.retentionLimit().getAsLong()));
+                Math.min(flushPoint.flushedOffset(), context.retentionLimit().getAsLong()));
     }
 
     /**
@@ -201,10 +221,10 @@ public final class LogCleaner {
      * the flush lock.
      */
     void createCheckpoint() throws IOException {
-        if (!hasCheckpoint && state.config().cleanupPolicy().compacts()) {
+        if (!hasCheckpoint && settings.config().cleanupPolicy().compacts()) {
             try {
-                if (state.cleanerCheckpoint().cleanedOffset() == 0) {
-                    state.storeCleanerCheckpoint(state.cleanerCheckpoint());
+                if (progress.checkpoint().cleanedOffset() == 0) {
+                    progress.store(progress.checkpoint());
                 }
                 hasCheckpoint = true;
             } catch (final NoSpaceException | NoDescriptorException e) {
@@ -213,10 +233,8 @@ public final class LogCleaner {
         }
     }
 
-    /** Rolls the log and compacts it to its present end, as far as the limits allow. */
-    public void compactNow(long memoryBytes) {
-        final long endOffset = log.logEndOffset();
-        prepare();
+    /** Compacts the sealed segments below an offset, as far as the limits allow. */
+    public void compactTo(long endOffset, long memoryBytes) {
         try {
             do {
                 final CompactionPass pass = begin(memoryBytes, endOffset);
@@ -226,31 +244,13 @@ public final class LogCleaner {
                 runToEnd(pass);
             } while (reachedOffset() < endOffset);
         } catch (final FileInUseException e) {
-            throw state.noDescriptor("log was not compacted", e);
+            throw context.noDescriptor("log was not compacted", e);
         } catch (final NoSpaceException | NoDescriptorException e) {
             throw new DiskFullException(problem(e) + "; free some space or file descriptors and try again", e);
         } catch (final IOException | InternalError e) {
             throw new StorageException(problem(e) + "; check the disk", e);
         }
-        state.requireWritable();
-    }
-
-    private void prepare() {
-        final LogMaintenance maintenance = LogMaintenance.of(log);
-        maintenance.rollIfDue(true, state.storeClock().nowMs());
-        log.flush();
-        try {
-            maintenance.run(state.storeClock().nowMs());
-            // Only sealed segments are compacted.
-            maintenance.backgroundFlush().sealRolled();
-            state.cleanup().run(state.files().directory());
-        } catch (final NoDescriptorException e) {
-            throw state.noDescriptor("log was not compacted", e);
-        } catch (final NoSpaceException e) {
-            throw state.diskFull("log was not compacted", e);
-        } catch (final IOException | InternalError e) {
-            throw state.fail("maintenance failed", e);
-        }
+        status.requireWritable();
     }
 
     private static void runToEnd(CompactionPass pass) throws IOException {
@@ -274,8 +274,8 @@ public final class LogCleaner {
         }
         retryAtMs = nowMs + RETRY_MS;
         // Initializing a logger opens files.
-        if (!state.isFailed() && !state.isClosed() && !NoDescriptorException.explains(cause)) {
-            System.getLogger(Log.class.getName())
+        if (status.isUsable() && !NoDescriptorException.explains(cause)) {
+            System.getLogger(LoggerNames.LOG)
                     .log(
                             System.Logger.Level.WARNING,
                             problem(cause) + "; the log keeps growing until a retry succeeds");
@@ -283,7 +283,7 @@ public final class LogCleaner {
     }
 
     private String problem(Throwable cause) {
-        return "compaction failed: log=" + state.partition() + ", directory="
-                + state.files().directory() + ", cause=" + cause;
+        return "compaction failed: log=" + context.partition() + ", directory="
+                + context.files().directory() + ", cause=" + cause;
     }
 }

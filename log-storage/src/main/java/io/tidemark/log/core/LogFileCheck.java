@@ -8,6 +8,7 @@ import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +21,11 @@ public final class LogFileCheck {
 
     private static final long INTERVAL_MS_MIN = 10;
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
     private final DirectoryOwnership ownership;
+    private final BooleanSupplier hasWriter;
     private final long intervalMs;
     /** The active segment. Written by the owner thread; null until the log is open. */
     private volatile @Nullable Claim active;
@@ -35,28 +39,33 @@ public final class LogFileCheck {
 
     private volatile boolean isLost;
 
-    LogFileCheck(LogState state, StoreContext host) {
-        this.state = state;
+    LogFileCheck(LogOwners owners, BooleanSupplier hasWriter) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+
+        this.hasWriter = hasWriter;
+        final StoreContext host = context.store();
         ownership = host.ownership();
         // Shorter, because maintenance does not run at once.
         intervalMs = Math.max(INTERVAL_MS_MIN, host.checkpointIntervalMs() - host.checkpointIntervalMs() / 5);
     }
 
     private Path directory() {
-        return state.files().directory();
+        return context.files().directory();
     }
 
     /** Claims the files of a log that has been opened. */
     public void begin() throws IOException {
         ownership.claimLog(directory());
-        active = ownership.claimFile(state.view().active().path());
-        dueMs = state.storeClock().nowMs() + intervalMs;
+        active = ownership.claimFile(segments.view().active().path());
+        dueMs = context.storeClock().nowMs() + intervalMs;
     }
 
     /** Call when the log is closed. Pending cleanup must not touch the files of a replacement. */
     void end() {
         if (isLost) {
-            state.cleanup().takeBelow(directory());
+            context.cleanup().takeBelow(directory());
         }
         ownership.releaseLog(directory());
     }
@@ -80,13 +89,13 @@ public final class LogFileCheck {
             }
         } catch (final LostException e) {
             lose(e);
-            state.requireWritable();
+            status.requireWritable();
         }
     }
 
     private boolean isReplaced(Claim claim) {
         try {
-            return claim.isReplaced(state.writer() != null);
+            return claim.isReplaced(hasWriter.getAsBoolean());
         } catch (final IOException e) {
             // An error is no evidence of a replacement.
             return false;
@@ -108,9 +117,9 @@ public final class LogFileCheck {
             ownership.requireLog(directory(), nowMs);
             if (isActiveReplaced()) {
                 // A truncation changes files before the view, under this lock.
-                synchronized (state.flushLock()) {
+                synchronized (status.flushLock()) {
                     final Claim claim = active;
-                    if (!state.isClosed() && !state.isFailed() && claim != null && isReplaced(claim)) {
+                    if (status.isUsable() && claim != null && isReplaced(claim)) {
                         throw claim.lose();
                     }
                 }
@@ -130,9 +139,9 @@ public final class LogFileCheck {
     /** The check before a close. Requires the flush lock, and that the owner has stopped. */
     void checkAtClose() {
         try {
-            ownership.requireParentOf(state.view().active().path());
+            ownership.requireParentOf(segments.view().active().path());
             final Claim claim = active;
-            if (!state.isFailed() && claim != null && isReplaced(claim)) {
+            if (!status.isFailed() && claim != null && isReplaced(claim)) {
                 throw claim.lose();
             }
         } catch (final LostException e) {
@@ -145,8 +154,8 @@ public final class LogFileCheck {
     private void lose(LostException cause) {
         isLost = true;
         ownership.loseLog(directory());
-        state.cleanup().takeBelow(directory());
-        state.failInBackground("files of the log were deleted or replaced", cause);
+        context.cleanup().takeBelow(directory());
+        status.failInBackground("files of the log were deleted or replaced", cause);
     }
 
     boolean hasFoundLoss() {
@@ -156,7 +165,7 @@ public final class LogFileCheck {
     /** Checks the next closed segments, and returns one whose file has disappeared since the last call, or null. */
     @Nullable
     Segment findMissing(int countMax) {
-        final LogView view = state.view();
+        final LogView view = segments.view();
         final int closed = view.segmentCount() - 1;
         final int from = next;
         final int count = Math.min(closed, countMax);
@@ -166,8 +175,8 @@ public final class LogFileCheck {
             final Segment segment = view.segment(number);
             if (segment.baseOffset() > reportedBase && isGone(segment)) {
                 // Retention, compaction and truncation remove files under this lock.
-                synchronized (state.flushLock()) {
-                    if (state.view().contains(segment) && isGone(segment)) {
+                synchronized (status.flushLock()) {
+                    if (segments.view().contains(segment) && isGone(segment)) {
                         reportedBase = segment.baseOffset();
                         return segment;
                     }
@@ -179,7 +188,7 @@ public final class LogFileCheck {
 
     private boolean isGone(Segment segment) {
         try {
-            return state.files().fileSystem().fileKey(segment.path()) == null;
+            return context.files().fileSystem().fileKey(segment.path()) == null;
         } catch (final IOException e) {
             // An error is no evidence of a deletion.
             return false;
@@ -193,17 +202,17 @@ public final class LogFileCheck {
 
     /** The check of a flush, if maintenance does not run. Throws if the log has failed by it. */
     void checkAtFlush() {
-        final long nowMs = state.storeClock().nowMs();
+        final long nowMs = context.storeClock().nowMs();
         if (nowMs < flushDueMs || nowMs < dueMs) {
             return;
         }
         flushDueMs = nowMs + intervalMs;
         check(nowMs);
         // A store's corruption listener decides about its logs, on the maintenance thread.
-        final Segment gone = state.isStandalone() && !state.isFailed() ? findMissing(CLOSED_SEGMENTS_MAX) : null;
+        final Segment gone = context.isStandalone() && !status.isFailed() ? findMissing(CLOSED_SEGMENTS_MAX) : null;
         if (gone != null) {
-            throw state.fail("log is corrupt", missing(gone));
+            throw status.fail("log is corrupt", missing(gone));
         }
-        state.requireWritable();
+        status.requireWritable();
     }
 }

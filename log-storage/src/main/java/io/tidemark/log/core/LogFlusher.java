@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
@@ -8,6 +9,7 @@ import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Flushes a log and does its background I/O: preallocation, the epoch checkpoint and deferred cleanup.
@@ -19,24 +21,42 @@ public final class LogFlusher {
 
     private static final long UNKNOWN = Long.MIN_VALUE;
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
     private final LogAppender appender;
+    private final ActiveSegment active;
     private final GroupCommit group;
+    private final EpochHistory history;
+    /** The epochs in the checkpoint file; null if it is out of date. Written under the flush lock. */
+    private volatile @Nullable LeaderEpochs storedEpochs;
+
     private long unforcedSinceMs = UNKNOWN;
     private long epochsDueMs = UNKNOWN;
 
-    public LogFlusher(LogState state, LogAppender appender) {
+    /** {@code areEpochsStored} tells whether the epoch checkpoint was up to date when the log was opened. */
+    public LogFlusher(LogOwners owners, LogAppender appender, ActiveSegment active, boolean areEpochsStored) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
         this.appender = appender;
-        this.state = state;
-        this.group = new GroupCommit(state);
+
+        this.active = active;
+        group = new GroupCommit(owners);
+        history = new EpochHistory(context.files());
+        storedEpochs = areEpochsStored ? segments.epochs() : null;
     }
 
     /** Flushes up to an exclusive offset. Concurrent callers share one fsync. */
     public void flush(long upToOffset) {
         writeHeldBelow(upToOffset);
-        final long end = state.view().endOffset();
+        final long end = segments.view().endOffset();
         if (upToOffset > end) {
-            throw new IllegalArgumentException("offset to flush is above the log's end: log=" + state.partition()
+            throw new IllegalArgumentException("offset to flush is above the log's end: log=" + context.partition()
                     + ", upToOffset=" + upToOffset + ", logEndOffset=" + end + "; flush what was appended");
         }
         flushInGroup(upToOffset);
@@ -44,7 +64,7 @@ public final class LogFlusher {
 
     /** Writes the held batches if an exclusive offset is above the visible end. */
     public void writeHeldBelow(long offset) {
-        if (offset > state.view().endOffset()) {
+        if (offset > segments.view().endOffset()) {
             appender.writeHeld();
         }
     }
@@ -52,12 +72,12 @@ public final class LogFlusher {
     /** Flushes the records appended before the call, except those that a concurrent truncation removes. */
     public void flush() {
         appender.writeHeld();
-        flushInGroup(state.view().endOffset());
+        flushInGroup(segments.view().endOffset());
     }
 
     private void flushInGroup(long upToOffset) {
-        if (upToOffset <= state.flushedOffset() || !joinGroup(upToOffset)) {
-            state.requireWritable();
+        if (upToOffset <= flushPoint.flushedOffset() || !joinGroup(upToOffset)) {
+            status.requireWritable();
         } else {
             try {
                 flushAsLeader(upToOffset);
@@ -65,7 +85,7 @@ public final class LogFlusher {
                 group.finish();
             }
         }
-        state.fileCheck().checkAtFlush();
+        active.fileCheck().checkAtFlush();
     }
 
     /** The others would wait for ever for a member that overflows its stack. */
@@ -75,15 +95,15 @@ public final class LogFlusher {
     }
 
     private void flushAsLeader(long upToOffset) {
-        synchronized (state.flushLock()) {
-            state.requireWritable();
+        synchronized (status.flushLock()) {
+            status.requireWritable();
             try {
                 forceUpTo(upToOffset);
             } catch (final NoDescriptorException e) {
-                throw state.noDescriptor("log was not flushed", e);
+                throw context.noDescriptor("log was not flushed", e);
 
             } catch (final IOException | InternalError e) {
-                throw state.fail("log cannot be flushed to disk", e);
+                throw status.fail("log cannot be flushed to disk", e);
             }
         }
     }
@@ -94,7 +114,7 @@ public final class LogFlusher {
      * @param upToOffset exclusive
      */
     void forceUpTo(long upToOffset) throws IOException {
-        if (upToOffset > state.flushedOffset()) {
+        if (upToOffset > flushPoint.flushedOffset()) {
             force();
         }
     }
@@ -106,15 +126,15 @@ public final class LogFlusher {
         } catch (final NoDescriptorException e) {
             throw e;
         } catch (final IOException e) {
-            throw state.fail("log cannot be flushed to disk", e);
+            throw status.fail("log cannot be flushed to disk", e);
         }
     }
 
     private int force() throws IOException {
         // Read the end first: only a later view is sure to contain all segments below it.
-        final long end = state.view().endOffset();
-        final LogView view = state.view();
-        final long from = state.flushedOffset();
+        final long end = segments.view().endOffset();
+        final LogView view = segments.view();
+        final long from = flushPoint.flushedOffset();
         int forced = 0;
         if (end > from) {
             // A roll may trim an already flushed segment. Recovery treats an untrimmed non-final segment as data loss,
@@ -128,9 +148,9 @@ public final class LogFlusher {
             }
         }
         // Directory changes are recorded before the view is published, so check them after reading the view.
-        state.directorySync().sync();
-        state.setFlushedOffset(Math.max(from, end));
-        if (state.writer() == null) {
+        flushPoint.directorySync().sync();
+        flushPoint.raise(end, active.isWriting());
+        if (active.writer() == null) {
             // There is no writer and everything is flushed.
             view.active().closeIfIdle();
         }
@@ -139,7 +159,7 @@ public final class LogFlusher {
 
     /** One cycle of the maintenance thread. */
     public int maintain(long nowMs) throws IOException {
-        if (state.isClosed() || state.isFailed()) {
+        if (!status.isUsable()) {
             return 0;
         }
         return preallocate() + flushDue(nowMs) + closeParked() + writeEpochs(nowMs);
@@ -147,11 +167,11 @@ public final class LogFlusher {
 
     /** The epoch history can be rebuilt, so a full disk only causes a later retry. */
     private int writeEpochs(long nowMs) throws IOException {
-        if (nowMs < epochsDueMs || state.storedEpochs() == state.epochs()) {
+        if (nowMs < epochsDueMs || storedEpochs == segments.epochs()) {
             return 0;
         }
-        synchronized (state.flushLock()) {
-            if (state.isClosed() || state.isFailed()) {
+        synchronized (status.flushLock()) {
+            if (!status.isUsable()) {
                 return 0;
             }
             try {
@@ -164,7 +184,7 @@ public final class LogFlusher {
     }
 
     private int flushDue(long nowMs) throws IOException {
-        final long unforced = appender.end() - state.flushedOffset();
+        final long unforced = appender.end() - flushPoint.flushedOffset();
         if (unforced <= 0) {
             unforcedSinceMs = UNKNOWN;
             return 0;
@@ -172,31 +192,31 @@ public final class LogFlusher {
         if (unforcedSinceMs == UNKNOWN) {
             unforcedSinceMs = nowMs;
         }
-        if (unforced < state.config().flushRecords()
-                && nowMs - unforcedSinceMs < state.config().flushInterval().toMillis()) {
+        if (unforced < settings.config().flushRecords()
+                && nowMs - unforcedSinceMs < settings.config().flushInterval().toMillis()) {
             return 0;
         }
         appender.writeHeld();
-        synchronized (state.flushLock()) {
-            final int forced = state.isClosed() || state.isFailed() ? 0 : forceOrFail();
+        synchronized (status.flushLock()) {
+            final int forced = !status.isUsable() ? 0 : forceOrFail();
             unforcedSinceMs = UNKNOWN;
             return forced;
         }
     }
 
     int closeParked() throws IOException {
-        if (!state.isParked()) {
+        if (!active.isParked()) {
             return 0;
         }
-        state.setParked(false);
-        synchronized (state.flushLock()) {
-            if (state.isClosed() || state.isFailed() || state.writer() != null) {
+        active.markParked(false);
+        synchronized (status.flushLock()) {
+            if (!status.isUsable() || active.writer() != null) {
                 return 0;
             }
             try {
                 forceOrFail();
             } catch (final NoDescriptorException e) {
-                state.setParked(true);
+                active.markParked(true);
                 return 0;
             }
             return 1;
@@ -204,7 +224,7 @@ public final class LogFlusher {
     }
 
     private int preallocate() throws IOException {
-        final SegmentWriter writer = state.writer();
+        final SegmentWriter writer = active.writer();
         try {
             return writer == null ? 0 : writer.preallocateAhead();
         } catch (final NoSpaceException e) {
@@ -216,23 +236,23 @@ public final class LogFlusher {
     }
 
     private int storeEpochs() throws IOException {
-        final LeaderEpochs epochs = state.epochs();
-        if (state.storedEpochs() == epochs) {
+        final LeaderEpochs epochs = segments.epochs();
+        if (storedEpochs == epochs) {
             return 0;
         }
-        state.history().store(epochs);
-        state.setStoredEpochs(epochs);
+        history.store(epochs);
+        storedEpochs = epochs;
         return 1;
     }
 
     /** Trims and flushes all segments, and writes their indexes if there is space. Requires the flush lock. */
     public void finish() throws IOException {
-        final SegmentWriter writer = state.writer();
+        final SegmentWriter writer = active.writer();
         if (writer != null) {
             writer.stop();
         }
         force();
-        final LogView view = state.view();
+        final LogView view = segments.view();
         for (int i = 0; i < view.segmentCount(); i++) {
             view.segment(i).force();
         }
@@ -245,25 +265,7 @@ public final class LogFlusher {
         } catch (final NoSpaceException | NoDescriptorException e) {
             // All batches are durable. Missing derived files are rebuilt on demand.
         }
-        state.cleanup().run(state.files().directory());
-        state.files().fileSystem().syncDirectory(state.files().directory());
-    }
-
-    /** Releases all mappings and files; leases remain valid. */
-    void retireAll() throws IOException {
-        appender.abandon();
-        state.removal().retireExpired();
-        state.fileCheck().end();
-        state.bounds().closeFile();
-        final SegmentWriter writer = state.writer();
-        if (writer != null) {
-            writer.abandon();
-        }
-        final LogView view = state.view();
-        for (int i = 0; i < view.segmentCount(); i++) {
-            final Segment segment = view.segment(i);
-            // This process may reopen and truncate the log while leases are still held.
-            state.cleanup().leased(segment.path(), segment.retire());
-        }
+        context.cleanup().run(context.files().directory());
+        context.files().fileSystem().syncDirectory(context.files().directory());
     }
 }

@@ -2,8 +2,6 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.BatchHandler;
 import io.tidemark.log.InvalidBatchException;
-import io.tidemark.log.Log;
-import io.tidemark.log.LogSlice;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
@@ -16,6 +14,8 @@ import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SliceLease;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.agrona.DirectBuffer;
 
@@ -28,23 +28,39 @@ public final class LogReader {
     /** A tail keeps its copy until it has passed it. */
     private static final int COPIED_WALK_BYTES = 64 << 10;
 
-    private final LogState state;
+    private static final int SCAN_BYTES = 64 << 10;
+
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
     private final CheckedWalk walk;
     private final boolean checksAll;
+    private final TransactionMarkers transactions;
 
-    public LogReader(LogState state) {
-        this(state, true);
+    public LogReader(LogOwners owners) {
+        this(owners, true, new TransactionMarkers());
     }
 
-    private LogReader(LogState state, boolean checksAll) {
+    private LogReader(LogOwners owners, boolean checksAll, TransactionMarkers transactions) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        this.transactions = transactions;
         this.checksAll = checksAll;
-        this.state = state;
-        this.walk = new CheckedWalk(state);
+
+        this.walk = new CheckedWalk(owners);
     }
 
-    /** Returns a reader that leaves it to a {@link TailWindow} to check the offsets after a read's first batch. */
-    public static LogReader forTail(LogState state) {
-        return new LogReader(state, false);
+    /** Returns a reader that leaves it to a tail to check the offsets after a read's first batch. */
+    public static LogReader forTail(LogOwners owners, LogReader reader) {
+        return new LogReader(owners, false, reader.transactions);
+    }
+
+    /** Returns the outcomes of the log's Kafka transactions, which are loaded on demand. */
+    public TransactionMarkers transactions() {
+        return transactions;
     }
 
     /**
@@ -52,10 +68,10 @@ public final class LogReader {
      *
      * @return false when there is no such batch
      */
-    public boolean read(long fromOffset, int maxBytes, long limitOffset, LogSlice into) {
+    public boolean read(long fromOffset, int maxBytes, long limitOffset, SliceLease into) {
         while (true) {
-            state.requireOpen();
-            final LogView view = state.view();
+            status.requireOpen();
+            final LogView view = segments.view();
             final long end = view.endOffset();
             boolean isFound = false;
             StorageException corruption = null;
@@ -68,7 +84,7 @@ public final class LogReader {
                     corruption = e;
                 } catch (final InternalError e) {
                     into.close();
-                    throw state.unreadable("fromOffset=" + fromOffset, e);
+                    throw context.unreadable("fromOffset=" + fromOffset, e);
                 }
             }
             if (isCurrent(view, fromOffset, isFound)) {
@@ -77,13 +93,13 @@ public final class LogReader {
                 }
                 into.close();
                 // Closing retires the segments without a new view.
-                state.requireOpen();
+                status.requireOpen();
                 if (corruption != null) {
                     throw corruption;
                 }
                 if (!isInRange) {
                     throw new OffsetOutOfRangeException(
-                            state.partition().toString(), fromOffset, view.startOffset(), end);
+                            context.partition().toString(), fromOffset, view.startOffset(), end);
                 }
                 return false;
             }
@@ -95,22 +111,22 @@ public final class LogReader {
      *
      * @throws OffsetOutOfRangeException also if the log was truncated below the position and has grown back
      */
-    public boolean readAt(TailPosition position, boolean isFlushedOnly, LogSlice into) {
+    public boolean readAt(TailPosition position, boolean isFlushedOnly, SliceLease into) {
         while (true) {
-            state.requireOpen();
-            final long generation = state.view().generation();
-            if (generation != position.generation() && !position.tryEnter(generation, state.truncationHistory())) {
-                throw state.truncated(position.offset(), position.truncatedTo(state.truncationHistory()));
+            status.requireOpen();
+            final long generation = segments.view().generation();
+            if (generation != position.generation() && !position.tryEnter(generation, segments.truncationHistory())) {
+                throw segments.truncated(position.offset(), position.truncatedTo(segments.truncationHistory()));
             }
-            final long limit = isFlushedOnly ? state.flushedOffset() : Long.MAX_VALUE;
+            final long limit = isFlushedOnly ? flushPoint.flushedOffset() : Long.MAX_VALUE;
             try {
-                final int maxBytes = state.files().cache().canMap() ? WALK_BYTES : COPIED_WALK_BYTES;
+                final int maxBytes = context.files().cache().canMap() ? WALK_BYTES : COPIED_WALK_BYTES;
                 final boolean isFound = read(position.offset(), maxBytes, limit, into);
-                if (state.view().generation() == generation) {
+                if (segments.view().generation() == generation) {
                     return isFound;
                 }
             } catch (final OffsetOutOfRangeException e) {
-                if (state.view().generation() == generation) {
+                if (segments.view().generation() == generation) {
                     throw e;
                 }
             }
@@ -122,7 +138,7 @@ public final class LogReader {
      * retired. A miss is valid only if there is no newer view.
      */
     private boolean isCurrent(LogView view, long fromOffset, boolean isFound) {
-        final LogView now = state.view();
+        final LogView now = segments.view();
         return now == view
                 || (isFound
                         && now.generation() == view.generation()
@@ -130,7 +146,7 @@ public final class LogReader {
                         && fromOffset >= now.startOffset());
     }
 
-    private boolean readView(LogView view, long fromOffset, int maxBytes, long bound, LogSlice into) {
+    private boolean readView(LogView view, long fromOffset, int maxBytes, long bound, SliceLease into) {
         if (fromOffset >= bound) {
             return false;
         }
@@ -149,7 +165,7 @@ public final class LogReader {
             boolean isTaken = false;
             try {
                 final DirectBuffer buffer = mapping.buffer();
-                final int known = Internals.get().positionAfter(into, segment, fromOffset);
+                final int known = into.positionAfter(segment, fromOffset);
                 final int from = known >= 0 && continuesAt(buffer, known, size, fromOffset)
                         ? known
                         : walk.seek(segment, buffer, fromOffset, size);
@@ -174,7 +190,7 @@ public final class LogReader {
     /**
      * Collects batches from one whose offset is right. If there are any, the slice takes over the mapping reference.
      */
-    private boolean take(Segment segment, MappedFile mapping, int from, int maxBytes, long bound, LogSlice into) {
+    private boolean take(Segment segment, MappedFile mapping, int from, int maxBytes, long bound, SliceLease into) {
         final DirectBuffer buffer = mapping.buffer();
         // A writer may have opened the segment and appended since this read-only mapping was acquired.
         final int size = Math.min(segment.size(), buffer.capacity());
@@ -211,12 +227,12 @@ public final class LogReader {
             segment.verified().addOrdered(from, at);
         }
         if (buffer instanceof FileView file) {
-            Internals.get().take(into, file.lease(from, at - from), 0, at - from, baseOffset, nextOffset);
-            Internals.get().rememberSource(into, segment, from);
+            into.take(file.lease(from, at - from), 0, at - from, baseOffset, nextOffset);
+            into.rememberSource(segment, from);
             mapping.release();
         } else {
-            Internals.get().take(into, mapping, from, at - from, baseOffset, nextOffset);
-            Internals.get().rememberSource(into, segment, 0);
+            into.take(mapping, from, at - from, baseOffset, nextOffset);
+            into.rememberSource(segment, 0);
         }
         return true;
     }
@@ -237,13 +253,13 @@ public final class LogReader {
     /**
      * Finds the first record that is not older than a timestamp.
      *
-     * @return its offset, {@link Log#NO_OFFSET} when there is none
+     * @return its offset, {@code NO_OFFSET} when there is none
      */
     public long offsetForTimestamp(long timestamp) {
         while (true) {
-            state.requireOpen();
-            final LogView view = state.view();
-            long found = Log.NO_OFFSET;
+            status.requireOpen();
+            final LogView view = segments.view();
+            long found = BatchDescriptor.NO_OFFSET;
             StorageException problem = null;
             try {
                 found = new TimestampSearch(walk, view, timestamp).run();
@@ -251,11 +267,11 @@ public final class LogReader {
             } catch (final StorageException e) {
                 problem = e;
             } catch (final InternalError e) {
-                problem = state.unreadable("timestamp=" + timestamp, e);
+                problem = context.unreadable("timestamp=" + timestamp, e);
             }
             // Closing retires the segments without a new view.
-            state.requireOpen();
-            if (isCurrent(view, found, problem == null && found != Log.NO_OFFSET)) {
+            status.requireOpen();
+            if (isCurrent(view, found, problem == null && found != BatchDescriptor.NO_OFFSET)) {
                 if (problem != null) {
                     throw problem;
                 }
@@ -266,13 +282,13 @@ public final class LogReader {
 
     /** If a search ends at the first batch after a missing segment, the right answer may have been in that segment. */
     private void requireNoneMissingBefore(LogView view, long found) {
-        final Segment segment = found == Log.NO_OFFSET ? view.active() : view.segment(view.floor(found));
+        final Segment segment = found == BatchDescriptor.NO_OFFSET ? view.active() : view.segment(view.floor(found));
         final long base = segment.baseOffset();
         if (base <= view.startOffset()) {
             return;
         }
-        try (LogSlice first = new LogSlice()) {
-            if (found == Log.NO_OFFSET
+        try (SliceLease first = new SliceLease()) {
+            if (found == BatchDescriptor.NO_OFFSET
                     ? segment.size() == 0
                     : readView(view, base, 1, Long.MAX_VALUE, first) && found < first.nextOffset()) {
                 readView(view, base - 1, 1, Long.MAX_VALUE, first);
@@ -295,7 +311,7 @@ public final class LogReader {
         });
     }
 
-    /** See {@link Log#offsetOfMaxTimestamp}. */
+    /** See {@code Log.offsetOfMaxTimestamp}. */
     public long offsetOfMaxTimestamp(long endOffset) {
         return inStableView(view -> new MaxTimestampSearch(walk, view, endOffset).run());
     }
@@ -303,20 +319,20 @@ public final class LogReader {
     /** Repeats a search until the segments have not changed during it. */
     private long inStableView(ToLongFunction<LogView> search) {
         while (true) {
-            state.requireOpen();
-            final LogView view = state.view();
-            long result = Log.NO_OFFSET;
+            status.requireOpen();
+            final LogView view = segments.view();
+            long result = BatchDescriptor.NO_OFFSET;
             StorageException problem = null;
             try {
                 result = search.applyAsLong(view);
             } catch (final StorageException e) {
                 problem = e;
             } catch (final InternalError e) {
-                problem = state.unreadable("search=maxTimestamp", e);
+                problem = context.unreadable("search=maxTimestamp", e);
             }
             // Closing retires the segments without a new view.
-            state.requireOpen();
-            if (state.view() == view) {
+            status.requireOpen();
+            if (segments.view() == view) {
                 if (problem != null) {
                     throw problem;
                 }
@@ -332,8 +348,8 @@ public final class LogReader {
      */
     public void forEachBatch(long fromOffset, long toOffset, BatchHandler handler) {
         final RecordBatch batch = new RecordBatch();
-        final TailPosition next = new TailPosition(fromOffset, state.view().generation(), TailPosition.NOT_BEGUN);
-        try (LogSlice slice = new LogSlice()) {
+        final TailPosition next = new TailPosition(fromOffset, segments.view().generation(), TailPosition.NOT_BEGUN);
+        try (SliceLease slice = new SliceLease()) {
             while (next.offset() < toOffset && readAt(next, false, slice)) {
                 int at = slice.index();
                 final int end = at + slice.length();
@@ -349,11 +365,11 @@ public final class LogReader {
             }
         } catch (final InternalError e) {
             // The handler reads mapped memory too.
-            throw state.unreadable("fromOffset=" + next.offset(), e);
+            throw context.unreadable("fromOffset=" + next.offset(), e);
         }
     }
 
-    private static void call(BatchHandler handler, RecordBatch batch, LogSlice slice, int at) {
+    private static void call(BatchHandler handler, RecordBatch batch, SliceLease slice, int at) {
         try {
             handler.onBatch(batch);
         } catch (final MissingCodecException e) {
@@ -363,7 +379,7 @@ public final class LogReader {
             if (isSound(batch)) {
                 throw e;
             }
-            throw Internals.get().errorAt(slice, at, e);
+            throw slice.errorAt(at, e);
         }
     }
 
@@ -379,11 +395,33 @@ public final class LogReader {
         }
     }
 
-    private static void wrap(RecordBatch batch, LogSlice slice, int at, int end) {
+    private static void wrap(RecordBatch batch, SliceLease slice, int at, int end) {
         try {
             batch.wrap(slice.buffer(), at, end - at);
         } catch (final InvalidBatchException e) {
-            throw Internals.get().errorAt(slice, at, e);
+            throw slice.errorAt(at, e);
+        }
+    }
+
+    /** See {@link TransactionMarkers.Source#scan}. */
+    public boolean scan(long fromOffset, Predicate<RecordBatch> isLast) {
+        long next = fromOffset;
+        final RecordBatch batch = new RecordBatch();
+        try (SliceLease slice = new SliceLease()) {
+            while (read(next, SCAN_BYTES, Long.MAX_VALUE, slice)) {
+                final int end = slice.index() + slice.length();
+                for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
+                    try {
+                        if (isLast.test(batch.wrap(slice.buffer(), at, end - at))) {
+                            return true;
+                        }
+                    } catch (final InvalidBatchException e) {
+                        throw slice.errorAt(at, e);
+                    }
+                    next = Math.max(next + 1, batch.nextOffset());
+                }
+            }
+            return false;
         }
     }
 }

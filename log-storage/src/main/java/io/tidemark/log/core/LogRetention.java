@@ -30,7 +30,12 @@ import org.jspecify.annotations.Nullable;
 public final class LogRetention {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final LogFlusher flusher;
     private final SegmentRemoval removal;
     private final SnapshotFiles snapshots;
     private final Long2LongHashMap storedAtMs = new Long2LongHashMap(UNKNOWN);
@@ -49,11 +54,17 @@ public final class LogRetention {
     /** Whether the map ran out of memory while it grew. It would then never grow again. */
     private boolean isMapOverfull;
 
-    public LogRetention(LogState state) {
-        this.state = state;
-        removal = state.removal();
-        snapshots = new SnapshotFiles(state);
-        final LogView view = state.view();
+    public LogRetention(LogOwners owners, LogFlusher flusher, SegmentRemoval removal, SnapshotFiles snapshots) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+
+        this.flusher = flusher;
+        this.removal = removal;
+        this.snapshots = snapshots;
+        final LogView view = segments.view();
         generation = view.generation();
         activeBase = view.active().baseOffset();
         seenEnd = view.endOffset();
@@ -63,8 +74,8 @@ public final class LogRetention {
 
     /** Records what changed since the last check. */
     void observe(long nowMs) {
-        final long end = state.view().endOffset();
-        final LogView view = state.view();
+        final long end = segments.view().endOffset();
+        final LogView view = segments.view();
         final long base = view.active().baseOffset();
         if (view.generation() != generation) {
             // After a truncation a base offset may identify a different segment.
@@ -90,27 +101,40 @@ public final class LogRetention {
     }
 
     /** Time of the last observed append, or {@code Long.MIN_VALUE} if there was none since opening. */
-    long changedMs() {
+    public long changedMs() {
         return changedMs;
     }
 
-    boolean hasUnobservedAppend() {
-        return state.view().endOffset() != seenEnd;
+    /** Also true for an append that maintenance has not observed yet. */
+    public boolean isWrittenSince(long timeMs) {
+        return changedMs > timeMs || segments.view().endOffset() != seenEnd;
     }
 
-    boolean isOversized() {
-        final LogView view = state.view();
+    /**
+     * Returns the truncation count, to be read before a retention decision. Waits for a truncation in progress, which
+     * is already counted but not yet reflected in the view.
+     */
+    public long truncations() {
+        synchronized (status.flushLock()) {
+            return segments.truncations();
+        }
+    }
+
+    /** Returns whether {@code retentionBytes} allows the oldest segment to be deleted. Takes constant time. */
+    public boolean isOversized() {
+        final LogView view = segments.view();
         return view.segmentCount() > 1
                 && view.sizeBytes() - view.segment(0).size()
-                        >= state.retentionRules().bytesMax()
-                && state.config().cleanupPolicy().deletes()
-                && !state.isFailed()
-                && view.segment(1).baseOffset() <= state.retentionLimit().getAsLong();
+                        >= settings.retentionRules().bytesMax()
+                && settings.config().cleanupPolicy().deletes()
+                && !status.isFailed()
+                && view.segment(1).baseOffset() <= context.retentionLimit().getAsLong();
     }
 
-    long pollGrowth() {
+    /** Returns by how many bytes the log has grown since the last call, or 0 if it has shrunk. */
+    public long pollGrowth() {
         final long before = seenBytes;
-        seenBytes = state.view().sizeBytes();
+        seenBytes = segments.view().sizeBytes();
         return Math.max(0, seenBytes - before);
     }
 
@@ -126,18 +150,18 @@ public final class LogRetention {
      *
      * @return facts, valid until this is called again
      */
-    LogFacts facts(long nowMs) {
+    public LogFacts facts(long nowMs) {
         observe(nowMs);
-        final long limit = state.retentionLimit().getAsLong();
-        final long end = state.view().endOffset();
-        final LogView view = state.view();
+        final long limit = context.retentionLimit().getAsLong();
+        final long end = segments.view().endOffset();
+        final LogView view = segments.view();
         // Without the delete policy, not even the store's size limit may advance the log start.
-        final boolean deletes = state.config().cleanupPolicy().deletes();
+        final boolean deletes = settings.config().cleanupPolicy().deletes();
         facts.begin(view.startOffset(), end, deletes ? limit : Math.min(limit, view.startOffset()));
         if (!deletes) {
             facts.markUndeletable();
-        } else if (SizeLimit.isUnlimited(state.config(), state.retentionRules())) {
-            facts.markUnlimited(state.partition().topic());
+        } else if (SizeLimit.isUnlimited(settings.config(), settings.retentionRules())) {
+            facts.markUnlimited(context.partition().topic());
         }
         for (int i = 0; i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
@@ -185,8 +209,8 @@ public final class LogRetention {
 
     private long fileTime(Segment segment, long nowMs) {
         try {
-            final long changedAt = state.files().fileSystem().lastModifiedMs(segment.path());
-            return Math.min(nowMs, state.storeClock().timeOf(changedAt));
+            final long changedAt = context.files().fileSystem().lastModifiedMs(segment.path());
+            return Math.min(nowMs, context.storeClock().timeOf(changedAt));
         } catch (final IOException e) {
             // Treat an unknown age as new. Reads report a missing file.
             return nowMs;
@@ -205,14 +229,14 @@ public final class LogRetention {
      * in the first batch; a wrong one mistimes one roll but deletes nothing.
      */
     boolean isActiveDue(long nowMs) {
-        final Segment active = state.view().active();
+        final Segment active = segments.view().active();
         if (active.size() == 0 || active.baseOffset() != activeBase) {
             return false;
         }
         if (bornMs == UNKNOWN) {
             bornMs = firstTimestamp(active, nowMs);
         }
-        final LogConfig config = state.config();
+        final LogConfig config = settings.config();
         return nowMs - bornMs >= config.segmentAge().toMillis()
                 || (config.cleanupPolicy().compacts()
                         && nowMs - bornMs >= config.compactionLagMax().toMillis());
@@ -220,7 +244,7 @@ public final class LogRetention {
 
     private long firstTimestamp(Segment segment, long nowMs) {
         final byte[] header = new byte[BatchDescriptor.HEADER_LENGTH];
-        try (FileHandle file = state.files().fileSystem().open(segment.path(), OpenMode.READ)) {
+        try (FileHandle file = context.files().fileSystem().open(segment.path(), OpenMode.READ)) {
             if (file.read(ByteBuffer.wrap(header), 0) < header.length) {
                 return nowMs;
             }
@@ -228,20 +252,20 @@ public final class LogRetention {
             return nowMs;
         }
         final long timestamp = new UnsafeBuffer(header).getLong(BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
-        return timestamp < 0 ? nowMs : Math.min(nowMs, state.storeClock().timeOf(timestamp));
+        return timestamp < 0 ? nowMs : Math.min(nowMs, context.storeClock().timeOf(timestamp));
     }
 
     /**
      * Deletes the selected segments, unless the log was truncated or closed meanwhile. The new start was recorded
      * durably, or is where a segment begins.
      */
-    int delete(long startOffset, long truncations) throws IOException {
-        synchronized (state.flushLock()) {
-            if (state.isClosed() || state.isFailed() || state.truncations() != truncations) {
+    public int delete(long startOffset, long truncations) throws IOException {
+        synchronized (status.flushLock()) {
+            if (!status.isUsable() || segments.truncations() != truncations) {
                 return 0;
             }
             // Records may have been deleted by hand meanwhile, so the segments are counted again.
-            final LogView view = state.view();
+            final LogView view = segments.view();
             final long start = Math.max(view.startOffset(), startOffset);
             final int dropped = view.floor(start);
             drop(dropped, start);
@@ -249,44 +273,44 @@ public final class LogRetention {
         }
     }
 
-    public long deleteBefore(long offset, LogFlusher flusher) {
-        synchronized (state.flushLock()) {
-            state.requireWritable();
-            final LogView view = state.view();
+    public long deleteBefore(long offset) {
+        synchronized (status.flushLock()) {
+            status.requireWritable();
+            final LogView view = segments.view();
             if (offset <= view.startOffset()) {
                 return view.startOffset();
             }
-            final long limit = Math.min(state.retentionLimit().getAsLong(), view.endOffset());
+            final long limit = Math.min(context.retentionLimit().getAsLong(), view.endOffset());
             if (offset > limit) {
-                throw new OffsetOutOfRangeException(state.partition().toString(), offset, view.startOffset(), limit);
+                throw new OffsetOutOfRangeException(context.partition().toString(), offset, view.startOffset(), limit);
             }
             try {
                 // The records up to the new start must be as durable as the checkpoint that refers to them.
                 flusher.forceUpTo(offset);
                 checkpointStart(offset);
-                drop(state.view().floor(offset), offset);
+                drop(segments.view().floor(offset), offset);
                 deleteFilesIfStandalone();
                 return offset;
             } catch (final NoDescriptorException e) {
-                throw state.noDescriptor("records cannot be deleted", e);
+                throw context.noDescriptor("records cannot be deleted", e);
 
             } catch (final IOException e) {
-                throw state.fail("records cannot be deleted", e);
+                throw status.fail("records cannot be deleted", e);
             }
         }
     }
 
     /** Requests a higher log start, keeping the highest request. Thread-safe. */
     public void schedule(long offset) {
-        final LogStartChange change = new LogStartChange(state, offset, state.truncations());
-        final LogView view = state.view();
+        final LogStartChange change = segments.startChange(offset, segments.truncations());
+        final LogView view = segments.view();
         if (offset > view.endOffset()) {
             throw new OffsetOutOfRangeException(
-                    state.partition().toString(), offset, view.startOffset(), view.endOffset());
+                    context.partition().toString(), offset, view.startOffset(), view.endOffset());
         }
         scheduled.updateAndGet(
                 known -> known != null && known.isCurrent() && known.startOffset() >= offset ? known : change);
-        state.changed().set();
+        status.changed().set();
     }
 
     boolean hasScheduled() {
@@ -295,20 +319,20 @@ public final class LogRetention {
 
     /** Returns the scheduled log start if it can be applied now, after flushing the records below it. */
     @Nullable
-    LogStartChange prepareScheduled(LogFlusher flusher) throws IOException {
+    public LogStartChange prepareScheduled() throws IOException {
         final LogStartChange change = scheduled.get();
         if (change == null) {
             return null;
         }
-        synchronized (state.flushLock()) {
+        synchronized (status.flushLock()) {
             final long offset = change.startOffset();
-            final boolean isInRange = offset > state.view().startOffset()
-                    && offset <= state.view().endOffset();
-            if (state.isClosed() || state.isFailed() || !change.isCurrent() || !isInRange) {
+            final boolean isInRange = offset > segments.view().startOffset()
+                    && offset <= segments.view().endOffset();
+            if (!status.isUsable() || !change.isCurrent() || !isInRange) {
                 scheduled.compareAndSet(change, null);
                 return null;
             }
-            if (offset > state.retentionLimit().getAsLong()) {
+            if (offset > context.retentionLimit().getAsLong()) {
                 return null;
             }
             flusher.forceUpTo(offset);
@@ -318,8 +342,8 @@ public final class LogRetention {
 
     /** A standalone log may have no maintenance to do that. */
     private void deleteFilesIfStandalone() throws IOException {
-        if (state.isStandalone()) {
-            state.cleanup().run(state.files().directory());
+        if (context.isStandalone()) {
+            context.cleanup().run(context.files().directory());
         }
     }
 
@@ -329,12 +353,12 @@ public final class LogRetention {
      */
     private void checkpointStart(long offset) throws IOException {
         try {
-            state.callbacks().raiseLogStarts(List.of(new LogStartChange(state, offset, state.truncations())));
+            context.callbacks().raiseLogStarts(List.of(segments.startChange(offset, segments.truncations())));
         } catch (final NoSpaceException e) {
-            final LogView view = state.view();
+            final LogView view = segments.view();
             final int dropped = view.floor(offset);
-            if (!state.isStandalone() || dropped == 0) {
-                throw state.diskFull("records cannot be deleted", e);
+            if (!context.isStandalone() || dropped == 0) {
+                throw context.diskFull("records cannot be deleted", e);
             }
             drop(dropped, view.segment(dropped).baseOffset());
             deleteFilesIfStandalone();
@@ -344,10 +368,10 @@ public final class LogRetention {
 
     /** Deletes the oldest segments. The caller holds the flush lock. */
     private void drop(int dropped, long startOffset) throws IOException {
-        state.bounds().raiseDurably(LowerBounds.Bound.LOG_START, startOffset);
+        flushPoint.bounds().raiseDurably(LowerBounds.Bound.LOG_START, startOffset);
         removal.retireExpired();
-        removal.expire(state.advanceStart(dropped, startOffset), dropped);
-        state.callbacks().sizeLimit().invalidate();
+        removal.expire(segments.advanceStart(dropped, startOffset), dropped);
+        context.callbacks().sizeLimit().invalidate();
         try {
             removal.removeExpired();
         } catch (final NoDescriptorException e) {

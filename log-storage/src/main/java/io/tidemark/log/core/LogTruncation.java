@@ -17,7 +17,6 @@ import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
-import io.tidemark.log.segment.SegmentWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.agrona.DirectBuffer;
@@ -30,20 +29,34 @@ import org.jspecify.annotations.Nullable;
  * trimmed after their last lease. Owner thread only, under the flush lock.
  */
 public final class LogTruncation {
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final CleanerProgress progress;
+    private final ActiveSegment activeSegment;
+    private final CheckedWalk walk;
     private final SegmentRemoval removal;
     private final SnapshotFiles snapshots;
 
-    public LogTruncation(LogState state) {
-        this.state = state;
-        removal = state.removal();
-        snapshots = new SnapshotFiles(state);
+    public LogTruncation(
+            LogOwners owners, ActiveSegment activeSegment, SegmentRemoval removal, SnapshotFiles snapshots) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        progress = owners.progress();
+
+        this.activeSegment = activeSegment;
+        this.removal = removal;
+        this.snapshots = snapshots;
+        walk = new CheckedWalk(owners);
     }
 
     public long truncateTo(long offset) {
-        synchronized (state.flushLock()) {
-            state.requireWritable();
-            final LogView view = state.view();
+        synchronized (status.flushLock()) {
+            status.requireWritable();
+            final LogView view = segments.view();
             final long end = view.endOffset();
             if (offset >= end) {
                 return end;
@@ -65,11 +78,11 @@ public final class LogTruncation {
                 final int kept = position == 0 ? number : number + 1;
                 return cutAt(view, kept, position, newEnd[0]);
             } catch (final IOException e) {
-                throw state.fail("log cannot be truncated", e);
+                throw status.fail("log cannot be truncated", e);
             } catch (final StorageException e) {
                 throw failIfPartial(e);
             } catch (final InternalError e) {
-                throw state.fail("mapped memory cannot be accessed", e);
+                throw status.fail("mapped memory cannot be accessed", e);
             }
         }
     }
@@ -83,7 +96,7 @@ public final class LogTruncation {
         try {
             final int size = segment.size();
             final DirectBuffer buffer = mapping.buffer();
-            final int position = new CheckedWalk(state).seek(segment, buffer, offset, size);
+            final int position = walk.seek(segment, buffer, offset, size);
             final long entry = segment.entryAtPosition(buffer, Math.max(0, position - 1), size);
             int at = entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);
             while (at < position) {
@@ -98,12 +111,12 @@ public final class LogTruncation {
     }
 
     public long restartAt(long offset) {
-        synchronized (state.flushLock()) {
-            state.requireWritable();
+        synchronized (status.flushLock()) {
+            status.requireWritable();
             try {
-                return cutAt(state.view(), 0, 0, offset);
+                return cutAt(segments.view(), 0, 0, offset);
             } catch (final IOException e) {
-                throw state.fail("log cannot be emptied", e);
+                throw status.fail("log cannot be emptied", e);
             } catch (final StorageException e) {
                 throw failIfPartial(e);
             }
@@ -113,7 +126,7 @@ public final class LogTruncation {
     /** A segment that could not be opened may have stopped the truncation after some files were removed. */
     private StorageException failIfPartial(StorageException e) {
         return NoDescriptorException.explains(e) && !(e instanceof DiskFullException)
-                ? state.fail("log cannot be truncated", e)
+                ? status.fail("log cannot be truncated", e)
                 : e;
     }
 
@@ -121,122 +134,118 @@ public final class LogTruncation {
         try {
             return replaceEnd(view, kept, position, newEnd);
         } catch (final RuntimeException | Error e) {
-            state.abort(e);
+            status.abort(e);
             throw e;
         }
     }
 
     private long replaceEnd(LogView view, int kept, int position, long newEnd) throws IOException {
-        final FileSystem fileSystem = state.files().fileSystem();
+        final FileSystem fileSystem = context.files().fileSystem();
         final Segment split = position > 0 && position < view.segment(kept - 1).size() ? view.segment(kept - 1) : null;
-        final Segment active = Segment.empty(state.files(), newEnd);
+        final Segment active = Segment.empty(context.files(), newEnd);
         try {
             // Files are durable only once their directory is.
-            state.directorySync().sync();
+            flushPoint.directorySync().sync();
             removal.removeExpired();
             prepareFiles(active, split, position);
             lowerCheckpoints(view, kept, newEnd);
         } catch (final NoSpaceException e) {
             discardFiles(active, split);
-            throw state.diskFull("log cannot be truncated", e);
+            throw context.diskFull("log cannot be truncated", e);
         } catch (final NoDescriptorException e) {
             discardFiles(active, split);
-            throw state.noDescriptor("log cannot be truncated", e);
+            throw context.noDescriptor("log cannot be truncated", e);
         }
-        final SegmentWriter writer = state.writer();
-        if (writer != null) {
-            writer.abandon();
-            state.setWriter(null);
-        }
+        activeSegment.abandonWriter();
         snapshots.truncateTo(newEnd);
         for (int i = view.segmentCount() - 1; i >= kept; i--) {
             // Readers of the old view would look for it under the old name otherwise.
             view.segment(i).hold();
             removal.markDeleted(view.segment(i));
         }
-        final Segment[] segments = new Segment[kept + 1];
+        final Segment[] remaining = new Segment[kept + 1];
         for (int i = 0; i < kept; i++) {
-            segments[i] = view.segment(i);
+            remaining[i] = view.segment(i);
         }
         if (split != null) {
             SmallFile.commit(fileSystem, markerOf(split));
-            segments[kept - 1] = split.shortenedTo(position);
+            remaining[kept - 1] = split.shortenedTo(position);
         } else if (kept == view.segmentCount()) {
             // The active segment stays whole; what lies after it was preallocated.
-            segments[kept - 1].cut();
-            segments[kept - 1].unpin();
+            remaining[kept - 1].cut();
+            remaining[kept - 1].unpin();
         }
-        segments[kept] = active;
+        remaining[kept] = active;
         SmallFile.commit(fileSystem, active.path());
-        if (state.isStandalone()) {
+        if (context.isStandalone()) {
             // After the files have changed and before an offset is reused. After a crash, the next open records it.
             SmallFile.commit(fileSystem, historyPath());
         }
-        state.changeEpochs(epochs -> kept == 0 ? LeaderEpochs.EMPTY : epochs.truncatedTo(newEnd));
+        segments.changeEpochs(epochs -> kept == 0 ? LeaderEpochs.EMPTY : epochs.truncatedTo(newEnd));
         final long start = kept == 0 ? newEnd : view.startOffset();
         if (kept == 0) {
             // The log is empty and its only file is durable.
-            state.bounds().raiseDurably(Bound.LOG_START, newEnd);
-            state.setFlushedOffset(newEnd);
+            flushPoint.bounds().raiseDurably(Bound.LOG_START, newEnd);
+            flushPoint.raise(newEnd, false);
         }
-        state.replaceView(new LogView(segments, view.generation() + 1, start, newEnd));
+        activeSegment.fileCheck().track(active);
+        segments.finishTruncation(new LogView(remaining, view.generation() + 1, start, newEnd));
         retire(view, kept, split, position);
         return newEnd;
     }
 
     /** Lowers the checkpoints before any data is removed. Has no effect on a full disk. */
     private void lowerCheckpoints(LogView view, int kept, long newEnd) throws IOException {
-        final long flushed = state.flushedOffset();
+        final long flushed = flushPoint.flushedOffset();
         // A crash while emptying the log can leave it ending at any offset.
         final long durable = kept == 0 ? 0 : newEnd;
         // Lower the in-memory offset first, because a concurrent checkpoint rereads it.
-        final long before = state.truncations();
-        state.setTruncations(before + 1);
-        state.setFlushedOffset(Math.min(flushed, durable));
+        segments.beginTruncation();
+        flushPoint.lower(durable);
         try {
-            state.bounds().lower(Bound.POSITIONS_SUM, 0);
-            state.bounds().lower(Bound.FLUSHED_OFFSET, durable);
-            state.bounds().lower(Bound.LOG_START, newEnd);
-            state.resetCleanerCheckpointAbove(durable);
-            state.callbacks().lowerRecoveryPoint(state.partition(), durable);
-            state.callbacks().lowerHighWatermark(state.partition(), newEnd);
-            state.callbacks().lowerLogStart(state.partition(), newEnd, kept == 0 ? newEnd : view.startOffset());
+            flushPoint.bounds().lower(Bound.POSITIONS_SUM, 0);
+            flushPoint.bounds().lower(Bound.FLUSHED_OFFSET, durable);
+            flushPoint.bounds().lower(Bound.LOG_START, newEnd);
+            progress.resetAbove(durable);
+            context.callbacks().lowerRecoveryPoint(context.partition(), durable);
+            context.callbacks().lowerHighWatermark(context.partition(), newEnd);
+            context.callbacks().lowerLogStart(context.partition(), newEnd, kept == 0 ? newEnd : view.startOffset());
         } catch (final NoSpaceException | NoDescriptorException e) {
-            state.setFlushedOffset(flushed);
+            flushPoint.raise(flushed, activeSegment.isWriting());
             throw e;
         }
     }
 
     /** Creates the new files under temporary names, so that a full disk is detected before any data is removed. */
     private void prepareFiles(Segment active, @Nullable Segment split, int position) throws IOException {
-        final FileSystem fileSystem = state.files().fileSystem();
+        final FileSystem fileSystem = context.files().fileSystem();
         final Path empty = SmallFile.temporaryOf(active.path());
         fileSystem.delete(empty);
         fileSystem.open(empty, OpenMode.CREATE_NEW).close();
         if (split != null) {
             new TruncationMarker(active.baseOffset(), position).prepare(fileSystem, markerOf(split));
         }
-        if (state.isStandalone()) {
-            TruncationHistory.prepare(fileSystem, state.files().directory(), active.baseOffset());
+        if (context.isStandalone()) {
+            TruncationHistory.prepare(fileSystem, context.files().directory(), active.baseOffset());
         }
     }
 
     private Path historyPath() {
-        return state.files().directory().resolve(TruncationHistory.FILE_NAME);
+        return context.files().directory().resolve(TruncationHistory.FILE_NAME);
     }
 
     private void discardFiles(Segment active, @Nullable Segment split) throws IOException {
-        state.files().fileSystem().delete(SmallFile.temporaryOf(active.path()));
-        if (state.isStandalone()) {
-            state.files().fileSystem().delete(SmallFile.temporaryOf(historyPath()));
+        context.files().fileSystem().delete(SmallFile.temporaryOf(active.path()));
+        if (context.isStandalone()) {
+            context.files().fileSystem().delete(SmallFile.temporaryOf(historyPath()));
         }
         if (split != null) {
-            state.files().fileSystem().delete(SmallFile.temporaryOf(markerOf(split)));
+            context.files().fileSystem().delete(SmallFile.temporaryOf(markerOf(split)));
         }
     }
 
     private Path markerOf(Segment split) {
-        return state.files().path(split.baseOffset(), SegmentFileName.TRUNCATED);
+        return context.files().path(split.baseOffset(), SegmentFileName.TRUNCATED);
     }
 
     /** Schedules the old view's files for cleanup after their last lease. */
@@ -246,11 +255,11 @@ public final class LogTruncation {
         }
         if (split != null) {
             final long baseOffset = split.baseOffset();
-            state.cleanup()
+            context.cleanup()
                     .add(
                             split.path(),
                             split.retire(),
-                            isLeased -> state.files().cutTail(baseOffset, position, isLeased));
+                            isLeased -> context.files().cutTail(baseOffset, position, isLeased));
         }
     }
 }

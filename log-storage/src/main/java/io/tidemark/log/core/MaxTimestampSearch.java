@@ -2,7 +2,6 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
-import io.tidemark.log.Log;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
@@ -31,7 +30,7 @@ final class MaxTimestampSearch {
     private final long startOffset;
     private final long endOffset;
     private long bestTimestamp = BatchDescriptor.NO_TIMESTAMP;
-    private long bestOffset = Log.NO_OFFSET;
+    private long bestOffset = BatchDescriptor.NO_OFFSET;
 
     MaxTimestampSearch(CheckedWalk walk, LogView view, long endOffset) {
         this.walk = walk;
@@ -40,10 +39,10 @@ final class MaxTimestampSearch {
         this.endOffset = Math.min(endOffset, view.endOffset());
     }
 
-    /** Returns an offset, or {@link Log#NO_OFFSET}. */
+    /** Returns an offset, or {@code NO_OFFSET}. */
     long run() {
         if (startOffset >= endOffset) {
-            return Log.NO_OFFSET;
+            return BatchDescriptor.NO_OFFSET;
         }
         final List<Candidate> candidates = new ArrayList<>();
         for (int i = view.floor(startOffset); i <= view.floor(endOffset - 1); i++) {

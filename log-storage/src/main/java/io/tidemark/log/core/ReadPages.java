@@ -1,12 +1,12 @@
 package io.tidemark.log.core;
 
-import io.tidemark.log.LogSlice;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SliceLease;
 import org.agrona.DirectBuffer;
 
 /** Tests whether the pages that a read would access are in memory, and loads them. Thread-safe. */
@@ -20,11 +20,20 @@ public final class ReadPages {
     @SuppressWarnings("UnusedVariable")
     private static volatile int sink;
 
-    private ReadPages() {}
+    private final LogContext context;
+    private final LogSegments segments;
+    private final LogReader reader;
+
+    public ReadPages(LogOwners owners, LogReader reader) {
+        context = owners.context();
+        segments = owners.segments();
+
+        this.reader = reader;
+    }
 
     /** Returns whether a read would find its mapping, index and pages in memory. Never waits for the disk. */
-    public static boolean isResident(LogState state, long fromOffset, int maxBytes) {
-        final LogView view = state.view();
+    public boolean isResident(long fromOffset, int maxBytes) {
+        final LogView view = segments.view();
         if (fromOffset < view.startOffset() || fromOffset >= view.endOffset()) {
             return true;
         }
@@ -88,16 +97,16 @@ public final class ReadPages {
     }
 
     /** Loads everything that {@link #isResident} tests, and throws what the read would throw. */
-    public static void load(LogState state, LogReader reader, long fromOffset, int maxBytes) {
-        try (LogSlice first = new LogSlice()) {
+    public void load(long fromOffset, int maxBytes) {
+        try (SliceLease first = new SliceLease()) {
             // Only one batch: a full read seeks to its end first, which defeats the kernel's read-ahead.
             if (reader.read(fromOffset, 1, Long.MAX_VALUE, first)) {
-                final LogView view = state.view();
+                final LogView view = segments.view();
                 touchFrom(view, first.baseOffset(), maxBytes);
                 view.segment(view.floor(fromOffset)).markLoaded(fromOffset);
             }
         } catch (final InternalError e) {
-            throw state.unreadable("fromOffset=" + fromOffset, e);
+            throw context.unreadable("fromOffset=" + fromOffset, e);
         }
     }
 

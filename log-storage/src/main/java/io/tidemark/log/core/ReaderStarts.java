@@ -14,12 +14,17 @@ import org.jspecify.annotations.Nullable;
 public final class ReaderStarts {
     private static final String FILE_NAME = "tidemark.readers";
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogSettings settings;
+    private final CleanerProgress progress;
     private final PositionsFile file;
 
-    public ReaderStarts(LogState state) {
-        this.state = state;
-        file = new PositionsFile(state.files().fileSystem(), state.files().directory(), FILE_NAME);
+    public ReaderStarts(LogOwners owners) {
+        context = owners.context();
+        settings = owners.settings();
+        progress = owners.progress();
+
+        file = new PositionsFile(context.files().fileSystem(), context.files().directory(), FILE_NAME);
     }
 
     /** Returns the value for a reader that resumes at its stored position. */
@@ -34,7 +39,7 @@ public final class ReaderStarts {
      * @param tail the latest tail of the name
      */
     public void onCommit(String name, long offset, long previous, @Nullable TailPosition tail) throws IOException {
-        if (!state.config().cleanupPolicy().compacts() && state.safeBelow() == 0) {
+        if (!settings.config().cleanupPolicy().compacts() && progress.safeBelow() == 0) {
             return;
         }
         final long safeBelow = choose(name, offset, previous, tail);
@@ -47,7 +52,7 @@ public final class ReaderStarts {
 
     /** A commit that continues neither the tail nor the stored position counts as a seek. */
     private long choose(String name, long offset, long previous, @Nullable TailPosition tail) throws IOException {
-        final long removedBelow = state.removedBelow();
+        final long removedBelow = progress.removedBelow();
         final long safeBelow;
         if (tail != null && (offset == tail.offset() || (!tail.isClosed() && offset >= previous))) {
             final long ofTail = tail.safeBelow();
@@ -60,7 +65,7 @@ public final class ReaderStarts {
         } else {
             safeBelow = TailPosition.NOT_BEGUN;
         }
-        return safeBelow == TailPosition.NOT_BEGUN ? state.safeBelowAt(offset) : safeBelow;
+        return safeBelow == TailPosition.NOT_BEGUN ? progress.safeBelowAt(offset) : safeBelow;
     }
 
     /** Call after a position was deleted. */

@@ -11,14 +11,15 @@ import org.jspecify.annotations.Nullable;
  * that is kept, and copied once. Owned by the log's owner, or guarded by its lock.
  */
 public final class RecordAppender {
-    private final LogState state;
+    private final LogContext context;
     private final LogAppender appender;
     // Created on first use, since the logs of a broker need neither.
     private @Nullable SingleRecordEncoder encoder;
     private @Nullable BatchBuilder builder;
 
-    public RecordAppender(LogState state, LogAppender appender) {
-        this.state = state;
+    public RecordAppender(LogOwners owners, LogAppender appender) {
+        context = owners.context();
+
         this.appender = appender;
     }
 
@@ -31,7 +32,7 @@ public final class RecordAppender {
     public long append(byte @Nullable [] key, byte @Nullable [] value) {
         final int keyLength = key == null ? -1 : key.length;
         final int valueLength = value == null ? -1 : value.length;
-        final long nowMs = state.storeClock().wallClock().time();
+        final long nowMs = context.storeClock().wallClock().time();
         if (Math.max(0L, keyLength) + Math.max(0L, valueLength) <= SingleRecordEncoder.PAYLOAD_MAX && nowMs >= 0) {
             if (encoder == null) {
                 // A class whose initializer overflows the stack is unusable from then on.
@@ -53,10 +54,10 @@ public final class RecordAppender {
         final long needed = BatchDescriptor.HEADER_LENGTH + BatchBuilder.sizeBound(keyLength, valueLength);
         if (builder == null || builder.buffer().capacity() < needed) {
             // Checked before allocating, because the builder is kept.
-            if (needed > Integer.MAX_VALUE || (long) keyLength + valueLength > state.batchBytesMax()) {
-                throw new InvalidBatchException("record is too large: log=" + state.partition() + ", keyLength="
+            if (needed > Integer.MAX_VALUE || (long) keyLength + valueLength > context.batchBytesMax()) {
+                throw new InvalidBatchException("record is too large: log=" + context.partition() + ", keyLength="
                         + keyLength + ", valueLength=" + valueLength + ", batchBytesMax="
-                        + state.batchBytesMax() + "; nothing was stored, split it or raise the limit");
+                        + context.batchBytesMax() + "; nothing was stored, split it or raise the limit");
             }
             builder = new BatchBuilder((int) needed);
         }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Requires the flush lock.
  */
 final class SegmentRemoval {
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
     /** Segments below the log start whose files remain, oldest first. */
     private final Queue<Expired> expired = new ConcurrentLinkedQueue<>();
 
@@ -35,8 +36,9 @@ final class SegmentRemoval {
 
     private record Expired(Segment segment, List<MappedFile> mappings) {}
 
-    SegmentRemoval(LogState state) {
-        this.state = state;
+    SegmentRemoval(LogOwners owners) {
+        context = owners.context();
+        status = owners.status();
     }
 
     /** Notes, without allocating, that a view's oldest segments have left. Call {@link #retireExpired} first. */
@@ -66,7 +68,7 @@ final class SegmentRemoval {
         retireExpired();
         final Merge unfinished = merge;
         if (unfinished != null) {
-            unfinished.marker.complete(state.files(), unfinished.replaced);
+            unfinished.marker.complete(context.files(), unfinished.replaced);
             merge = null;
         }
         for (Expired next = expired.peek(); next != null; next = expired.peek()) {
@@ -79,8 +81,8 @@ final class SegmentRemoval {
     /** Continues a removal that lacked descriptors or memory, or found a file in use. Takes the flush lock itself. */
     void resume() throws IOException {
         if (merge != null || expiring != null || !expired.isEmpty()) {
-            synchronized (state.flushLock()) {
-                if (!state.isClosed() && !state.isFailed()) {
+            synchronized (status.flushLock()) {
+                if (status.isUsable()) {
                     removeUnlessInUse();
                 }
             }
@@ -97,28 +99,28 @@ final class SegmentRemoval {
 
     /** Durably renames a segment for deletion. */
     void markDeleted(Segment segment) throws IOException {
-        final FileSystem fileSystem = state.files().fileSystem();
+        final FileSystem fileSystem = context.files().fileSystem();
         final Path deleted = deletedPath(segment);
         try {
             fileSystem.rename(segment.path(), deleted);
         } catch (final NoSuchFileException e) {
             // Already gone; still remove the derived files.
         }
-        fileSystem.delete(state.files().path(segment.baseOffset(), SegmentFileName.INDEX));
-        fileSystem.delete(state.files().path(segment.baseOffset(), SegmentFileName.TIME_INDEX));
-        fileSystem.delete(state.files().path(segment.baseOffset(), SegmentFileName.SUMMARY));
-        fileSystem.delete(state.files().path(segment.baseOffset(), SegmentFileName.TRUNCATED));
-        fileSystem.syncDirectory(state.files().directory());
-        state.cleanup().renamed(segment.path(), deleted);
+        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.INDEX));
+        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.TIME_INDEX));
+        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.SUMMARY));
+        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.TRUNCATED));
+        fileSystem.syncDirectory(context.files().directory());
+        context.cleanup().renamed(segment.path(), deleted);
     }
 
     void deleteWhenUnleased(Segment segment, List<MappedFile> mappings) {
-        final FileSystem fileSystem = state.files().fileSystem();
+        final FileSystem fileSystem = context.files().fileSystem();
         final Path deleted = deletedPath(segment);
-        state.cleanup().add(deleted, mappings, isLeased -> fileSystem.delete(deleted));
+        context.cleanup().add(deleted, mappings, isLeased -> fileSystem.delete(deleted));
     }
 
     private Path deletedPath(Segment segment) {
-        return state.files().path(segment.baseOffset(), SegmentFileName.LOG + SegmentFileName.DELETED);
+        return context.files().path(segment.baseOffset(), SegmentFileName.LOG + SegmentFileName.DELETED);
     }
 }

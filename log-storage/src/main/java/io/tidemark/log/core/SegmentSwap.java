@@ -16,20 +16,27 @@ import java.util.List;
  * see {@link MergeMarker}. Leases keep the old files mapped. Requires the flush lock.
  */
 final class SegmentSwap {
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
     private final SegmentDirectory logDir;
+    private final SegmentRemoval removal;
     private final SnapshotFiles snapshots;
 
-    SegmentSwap(LogState state) {
-        this.state = state;
-        logDir = state.files();
-        snapshots = new SnapshotFiles(state);
+    SegmentSwap(LogOwners owners, SegmentRemoval removal, SnapshotFiles snapshots) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+
+        logDir = context.files();
+        this.removal = removal;
+        this.snapshots = snapshots;
     }
 
     /** The caller retires the sources. An error that leaves the state of the directory unknown fails the log. */
     void run(List<Segment> sources, long endOffset, Path copy, Segment cleaned) throws IOException {
         final MergeMarker marker = new MergeMarker(cleaned.baseOffset(), endOffset);
-        state.removal().removeExpired();
+        removal.removeExpired();
         final ProducerSnapshot snapshot = snapshots.takeForRewrite(cleaned.baseOffset(), endOffset);
         final List<Long> replaced =
                 sources.stream().skip(1).map(Segment::baseOffset).toList();
@@ -42,7 +49,7 @@ final class SegmentSwap {
                 logDir.fileSystem().delete(logDir.path(cleaned.baseOffset(), suffix));
             }
             if (sources.size() > 1) {
-                state.removal().completeLater(marker, List.of());
+                removal.completeLater(marker, List.of());
                 marker.write(logDir);
             } else {
                 logDir.fileSystem().syncDirectory(logDir.directory());
@@ -50,14 +57,14 @@ final class SegmentSwap {
             sources.get(0).suspendReads();
             logDir.fileSystem().rename(copy, cleaned.path());
             isRenamed = true;
-            state.removal().completeLater(marker, replaced);
-            state.replaceSegments(sources.size(), cleaned);
+            removal.completeLater(marker, replaced);
+            segments.replaceSegments(sources.size(), cleaned);
         } catch (final NoSpaceException | NoDescriptorException e) {
             throw e;
         } catch (final IOException e) {
-            throw state.fail("compacted segment cannot be installed", e);
+            throw status.fail("compacted segment cannot be installed", e);
         } catch (final RuntimeException | Error e) {
-            state.abort(e);
+            status.abort(e);
             throw e;
         } finally {
             if (!isRenamed) {
@@ -66,16 +73,21 @@ final class SegmentSwap {
         }
         sources.forEach(Segment::endReads);
         try {
-            state.removal().removeExpired();
+            removal.removeExpired();
         } catch (final NoDescriptorException e) {
             // Maintenance completes the removal, and indexes are rebuilt on demand.
             return;
         } catch (final IOException e) {
-            throw state.fail("compacted segments cannot be removed", e);
+            throw status.fail("compacted segments cannot be removed", e);
         }
         cleaned.seal();
         if (snapshot != null) {
             snapshots.writeWithNewProof(snapshot);
         }
+    }
+
+    /** Removes what earlier swaps and retention have left. */
+    void finishRemovals() throws IOException {
+        removal.removeExpired();
     }
 }

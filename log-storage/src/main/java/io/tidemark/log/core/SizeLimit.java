@@ -1,7 +1,6 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.CleanupPolicy;
-import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.TopicPartition;
@@ -22,14 +21,27 @@ public final class SizeLimit {
     /** Segments for each log without limited retention in a full store. Only whole segments free space. */
     private static final int SEGMENTS = 8;
 
+    /** An open log, as far as the limit needs to know it. */
+    public interface Counted {
+        TopicPartition partition();
+
+        LogConfig config();
+
+        RetentionRules retentionRules();
+
+        long sizeBytes();
+
+        boolean isFailed();
+    }
+
     private final long bytesMax;
-    private final Supplier<List<Log>> logs;
+    private final Supplier<? extends List<? extends Counted>> logs;
     private final AtomicLong keptBytes = new AtomicLong();
     private final AtomicBoolean hasRejected = new AtomicBoolean();
     private volatile boolean isStale = true;
     private volatile long segmentBytesMax = Long.MAX_VALUE;
 
-    public SizeLimit(long bytesMax, Supplier<List<Log>> logs) {
+    public SizeLimit(long bytesMax, Supplier<? extends List<? extends Counted>> logs) {
         this.bytesMax = bytesMax;
         this.logs = logs;
     }
@@ -45,7 +57,7 @@ public final class SizeLimit {
     }
 
     /** Returns whether a log rolls at {@link #segmentBytesMax}. */
-    boolean rollsEarly(LogState log) {
+    boolean rollsEarly(LogSettings log) {
         return bytesMax != LogConfig.UNLIMITED
                 && (appliesTo(log.config()) || isUnlimited(log.config(), log.retentionRules()));
     }
@@ -77,14 +89,14 @@ public final class SizeLimit {
         long bytes = 0;
         int limited = 0;
         final Map<String, Long> unlimited = new HashMap<>();
-        for (final Log log : logs.get()) {
+        for (final Counted log : logs.get()) {
             if (log.isFailed()) {
                 continue;
             }
             if (!log.config().cleanupPolicy().deletes()) {
                 bytes += log.sizeBytes();
                 limited += appliesTo(log.config()) ? 1 : 0;
-            } else if (isUnlimited(log.config(), LogMaintenance.of(log).retentionRules())) {
+            } else if (isUnlimited(log.config(), log.retentionRules())) {
                 unlimited.merge(log.partition().topic(), log.sizeBytes(), Long::sum);
                 limited++;
             }

@@ -1,8 +1,8 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import java.util.HashSet;
@@ -13,7 +13,9 @@ import java.util.Set;
  * so the stored cleaned offset does not pass them, and progress above them is kept only here. Maintenance thread only.
  */
 final class SkippedSegments {
-    private final LogState state;
+    private final LogContext context;
+    private final LogSegments segments;
+    private final CleanerProgress progress;
     private final ClosedSegments closedSegments;
     private final Set<Segment> skipped = new HashSet<>();
     private final Set<Segment> reported = new HashSet<>();
@@ -21,38 +23,40 @@ final class SkippedSegments {
     private long truncations;
     private long reachedOffset;
 
-    SkippedSegments(LogState state, ClosedSegments closedSegments) {
+    SkippedSegments(LogOwners owners, ClosedSegments closedSegments) {
+        context = owners.context();
+        segments = owners.segments();
+        progress = owners.progress();
         this.closedSegments = closedSegments;
-        this.state = state;
     }
 
     /** Skips a segment from now on. For a replica, which its broker can fetch again, it reports and throws instead. */
     void add(Segment segment, CorruptLogException corruption) {
-        // Only a broker limits retention.
-        if (!state.isStandalone() && state.retentionLimit().getAsLong() != Long.MAX_VALUE) {
+        if (context.isReplica()) {
             closedSegments.fail(segment, corruption);
             throw corruption;
         }
         skipped.add(segment);
         if (reported.add(segment)) {
-            System.getLogger(Log.class.getName())
+            System.getLogger(LoggerNames.LOG)
                     .log(
                             System.Logger.Level.WARNING,
                             "compaction skips a corrupt segment and keeps the tombstones after it until Log.salvage or"
-                                    + " 'tidemark log salvage' has run: log=" + state.partition() + ", file="
+                                    + " 'tidemark log salvage' has run: log=" + context.partition() + ", file="
                                     + segment.path() + ", cause=" + corruption.getMessage());
         }
     }
 
     /** Starts again if corrupt bytes may have been deleted. Call it before each pass, under the flush lock. */
     void refresh() {
-        final LogView view = state.view();
+        final LogView view = segments.view();
         reported.removeIf(segment -> !view.contains(segment));
-        if (state.truncations() != truncations || (view.startOffset() != startOffset && view.startOffset() > first())) {
+        if (segments.truncations() != truncations
+                || (view.startOffset() != startOffset && view.startOffset() > first())) {
             skipped.clear();
             reachedOffset = 0;
         }
-        truncations = state.truncations();
+        truncations = segments.truncations();
         startOffset = view.startOffset();
     }
 
@@ -75,12 +79,12 @@ final class SkippedSegments {
 
     /** Returns the offset below which all other segments are compacted, or 0 if none is skipped. */
     long reachedOffset() {
-        return state.truncations() == truncations ? reachedOffset : 0;
+        return segments.truncations() == truncations ? reachedOffset : 0;
     }
 
     /** Returns the checkpoint from which the next pass continues. */
     CleanerCheckpoint progress() {
-        final CleanerCheckpoint stored = state.cleanerCheckpoint();
+        final CleanerCheckpoint stored = progress.checkpoint();
         return new CleanerCheckpoint(
                 Math.max(stored.cleanedOffset(), reachedOffset),
                 stored.firstTombstone(),
@@ -91,7 +95,7 @@ final class SkippedSegments {
 
     /** Records the end of a pass, and returns the checkpoint to store. */
     CleanerCheckpoint after(long endOffset, long firstTombstone, long nowMs) {
-        final CleanerCheckpoint stored = state.cleanerCheckpoint();
+        final CleanerCheckpoint stored = progress.checkpoint();
         reachedOffset = skipped.isEmpty() ? 0 : endOffset;
         return stored.after(
                 Math.min(endOffset, Math.max(first(), stored.cleanedOffset())),

@@ -2,8 +2,6 @@ package io.tidemark.log.core;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
-import io.tidemark.log.Log;
-import io.tidemark.log.LogSlice;
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
@@ -11,12 +9,14 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.SliceLease;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +27,56 @@ public final class SnapshotFiles {
     /** Largest file that is read: all batches of the producers that a table holds need less than 4 MiB. */
     private static final int BYTES_MAX = 16 << 20;
 
-    private final LogState state;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final LogReader reader;
+    /** A snapshot of the producers that is to be written; null when there is none. */
+    private final AtomicReference<@Nullable ProducerSnapshot> pendingSnapshot = new AtomicReference<>();
+    /** Offset of the newest snapshot read, scheduled or written, or {@code NO_OFFSET}. */
+    private volatile long snapshotOffset = BatchDescriptor.NO_OFFSET;
+    /** Whether there may be files of snapshots. */
+    private boolean mayHaveSnapshots = true;
 
-    public SnapshotFiles(LogState state) {
-        this.state = state;
+    public SnapshotFiles(LogOwners owners, LogReader reader) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+
+        this.reader = reader;
+    }
+
+    /** Thread-safe. */
+    public boolean isNewestAt(long offset) {
+        return snapshotOffset == offset;
+    }
+
+    /** Records that the snapshot at an offset was read and is valid. */
+    public void markRead(long offset) {
+        snapshotOffset = offset;
+    }
+
+    /** Replaces the snapshot that is to be written. Needs no lock. */
+    public void schedule(ProducerSnapshot snapshot) {
+        pendingSnapshot.set(snapshot);
+        status.changed().set();
+        snapshotOffset = snapshot.offset();
+    }
+
+    /** Writes the pending snapshot, if any. Takes the flush lock itself. */
+    public int writePending() throws IOException {
+        if (pendingSnapshot.get() == null) {
+            return 0;
+        }
+        synchronized (status.flushLock()) {
+            // Taken under the lock, because a truncation discards the pending snapshot.
+            final ProducerSnapshot snapshot = pendingSnapshot.getAndSet(null);
+            if (snapshot == null) {
+                return 0;
+            }
+            write(snapshot);
+            return 1;
+        }
     }
 
     /**
@@ -53,7 +99,7 @@ public final class SnapshotFiles {
         final List<Long> offsets = new ArrayList<>();
         boolean isAny = false;
 
-        for (final Path path : state.files().fileSystem().list(state.files().directory())) {
+        for (final Path path : context.files().fileSystem().list(context.files().directory())) {
             final long offset = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.SNAPSHOT);
             isAny |= offset >= 0;
             if (offset > aboveOffset && offset <= upToOffset) {
@@ -61,7 +107,7 @@ public final class SnapshotFiles {
             }
         }
 
-        state.setMayHaveSnapshots(isAny);
+        mayHaveSnapshots = isAny;
         offsets.sort(Comparator.reverseOrder());
         return offsets;
     }
@@ -72,28 +118,28 @@ public final class SnapshotFiles {
      * @return null when it is missing, cannot be read or is corrupt
      */
     public @Nullable ProducerSnapshot read(long offset) {
-        final ByteBuffer content = state.files().readDerived(offset, SegmentFileName.SNAPSHOT, BYTES_MAX);
+        final ByteBuffer content = context.files().readDerived(offset, SegmentFileName.SNAPSHOT, BYTES_MAX);
         return content == null ? null : ProducerSnapshot.decode(offset, content);
     }
 
-    public void write(ProducerSnapshot snapshot) throws IOException {
-        final LogView view = state.view();
+    private void write(ProducerSnapshot snapshot) throws IOException {
+        final LogView view = segments.view();
         for (final long offset : between(-1, Long.MAX_VALUE)) {
             if (offset != snapshot.offset() && view.segment(view.floor(offset)).baseOffset() != offset) {
                 delete(offset);
             }
         }
-        state.setMayHaveSnapshots(true);
+        mayHaveSnapshots = true;
         try {
-            state.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, snapshot.encode());
+            context.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, snapshot.encode());
         } catch (final NoSpaceException | NoDescriptorException e) {
             // Snapshots are optional, and a partial file fails its checksum.
         }
     }
 
     void truncateTo(long endOffset) throws IOException {
-        state.setPendingSnapshot(null);
-        state.setSnapshotOffset(Log.NO_OFFSET);
+        pendingSnapshot.set(null);
+        snapshotOffset = BatchDescriptor.NO_OFFSET;
         for (final long offset : list(endOffset, Long.MAX_VALUE)) {
             delete(offset);
         }
@@ -110,7 +156,7 @@ public final class SnapshotFiles {
 
     /** Deletes snapshots that can no longer be verified because the preceding batch was deleted. */
     void startAt(long startOffset) throws IOException {
-        if (!state.mayHaveSnapshots()) {
+        if (!mayHaveSnapshots) {
             // Avoid listing the directory; most logs have no idempotent producers.
             return;
         }
@@ -125,7 +171,7 @@ public final class SnapshotFiles {
      */
     @Nullable
     ProducerSnapshot takeForRewrite(long baseOffset, long endOffset) throws IOException {
-        if (!state.mayHaveSnapshots()) {
+        if (!mayHaveSnapshots) {
             return null;
         }
         final ProducerSnapshot snapshot = read(endOffset);
@@ -139,15 +185,15 @@ public final class SnapshotFiles {
     void writeWithNewProof(ProducerSnapshot snapshot) throws IOException {
         final ByteBuffer content = withCurrentProof(snapshot);
         if (content != null) {
-            state.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, content);
+            context.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, content);
         }
     }
 
     /** Encodes a snapshot with the proof of the batch that now precedes it, or returns null if there is none. */
     private @Nullable ByteBuffer withCurrentProof(ProducerSnapshot snapshot) {
         final long offset = snapshot.offset();
-        try (LogSlice slice = new LogSlice()) {
-            if (offset <= state.view().startOffset() || !new LogReader(state).read(offset - 1, 1, offset, slice)) {
+        try (SliceLease slice = new SliceLease()) {
+            if (offset <= segments.view().startOffset() || !reader.read(offset - 1, 1, offset, slice)) {
                 return null;
             }
             final ProducerSnapshot.Builder builder = new ProducerSnapshot.Builder();
@@ -159,7 +205,7 @@ public final class SnapshotFiles {
     }
 
     private void delete(long offset) throws IOException {
-        final FileSystem fileSystem = state.files().fileSystem();
-        fileSystem.delete(state.files().path(offset, SegmentFileName.SNAPSHOT));
+        final FileSystem fileSystem = context.files().fileSystem();
+        fileSystem.delete(context.files().path(offset, SegmentFileName.SNAPSHOT));
     }
 }

@@ -1,12 +1,8 @@
 package io.tidemark.log.core;
 
-import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
-import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.Consumer;
 
 /** The calls from a log to its store. Thread-safe. */
 public interface StoreCallbacks {
@@ -26,23 +22,11 @@ public interface StoreCallbacks {
      */
     void raiseLogStarts(List<LogStartChange> changes) throws IOException;
 
-    void ownerWork(Log log);
-
     /** Called before mapping an active segment, so that the thread can first park other logs that it owns. */
     void writerOpens();
 
     /** Reports a log failure: unflushed data may be lost even without a reboot. */
     void failed();
 
-    /** See {@link Log#onFailure}. */
-    void onFailure(Log log, Consumer<StorageException> listener);
-
-    boolean mustFail(Log log, CorruptLogException corruption);
-
-    void closed(Log log);
-
     SizeLimit sizeLimit();
-
-    /** Compacts a log on the calling thread, excluding other maintenance. */
-    void compact(Log log);
 }

@@ -69,7 +69,7 @@ public final class StoreClock {
         return epochClock;
     }
 
-    NanoClock nanoClock() {
+    public NanoClock nanoClock() {
         return nanoClock;
     }
 }

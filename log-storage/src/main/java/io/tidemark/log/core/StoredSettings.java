@@ -1,7 +1,6 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.CleanupPolicy;
-import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
@@ -13,6 +12,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.LoggerNames;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -39,8 +39,12 @@ public final class StoredSettings {
             .tombstoneRetention(LogConfig.FOREVER)
             .build());
 
-    private final Log log;
-    private final LogState state;
+    private final LogReader reader;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
     /** Null for a replica, whose settings are not stored. Has no policy while that is unknown. */
     private @Nullable Map<String, String> values;
 
@@ -48,9 +52,13 @@ public final class StoredSettings {
     private long generation;
     private volatile long retryAtMs = Long.MAX_VALUE;
 
-    StoredSettings(Log log, LogState state) {
-        this.log = log;
-        this.state = state;
+    public StoredSettings(LogOwners owners, LogReader reader) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        this.reader = reader;
     }
 
     private static Map<String, String> withoutPolicy(LogConfig config) {
@@ -65,9 +73,9 @@ public final class StoredSettings {
      * @param mayDefer whether a new log may store its defaults when it closes, so that creating it needs no fsync
      */
     public void open(boolean mayDefer) throws IOException {
-        synchronized (state.flushLock()) {
-            final LogConfig given = state.config();
-            generation = state.bounds().get(Bound.SETTINGS_GENERATION);
+        synchronized (status.flushLock()) {
+            final LogConfig given = settings.config();
+            generation = flushPoint.bounds().get(Bound.SETTINGS_GENERATION);
             final boolean hasFile = generation > 0 || has(SettingsFile.FILE_NAME);
             final Map<String, String> stored = readCurrent();
             final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
@@ -85,7 +93,7 @@ public final class StoredSettings {
             final boolean isNothingSet = given.explicitSettings().isEmpty();
             isUnwritten = !next.equals(stored)
                     && !(isNothingSet && (hasFile || has(ReplicaMetadataFile.FILE_NAME) || isInBrokerDirectory()));
-            if (!(mayDefer && isNothingSet && log.logEndOffset() == 0)) {
+            if (!(mayDefer && isNothingSet && segments.view().endOffset() == 0)) {
                 writeOrRetry();
             }
         }
@@ -93,13 +101,13 @@ public final class StoredSettings {
 
     /** Returns null if the file is missing, corrupt or an older copy. */
     private @Nullable Map<String, String> readCurrent() throws IOException {
-        final Map<String, String> stored = SettingsFile.read(state.files().fileSystem(), directory());
+        final Map<String, String> stored = SettingsFile.read(context.files().fileSystem(), directory());
         final long found = stored == null ? 0 : SettingsFile.takeGeneration(stored);
         if (found < generation) {
             return null;
         }
         generation = found;
-        state.bounds().raise(Bound.SETTINGS_GENERATION, found);
+        flushPoint.bounds().raise(Bound.SETTINGS_GENERATION, found);
         return stored;
     }
 
@@ -112,11 +120,11 @@ public final class StoredSettings {
 
     /** Returns the settings of a log without a file: it is new, or an earlier release, Kafka or a broker wrote it. */
     private Map<String, String> adopted(LogConfig given) throws IOException {
-        if ((log.logEndOffset() == 0 && !has(CleanerCheckpoint.FILE_NAME))
+        if ((segments.view().endOffset() == 0 && !has(CleanerCheckpoint.FILE_NAME))
                 || given.explicitSettings().contains(SettingsFile.POLICY)) {
             return SettingsFile.valuesOf(given);
         }
-        final TopicPartition name = state.partition();
+        final TopicPartition name = context.partition();
         if (has(CleanerCheckpoint.FILE_NAME)
                 || has(ReplicaMetadataFile.FILE_NAME)
                 || (given.explicitSettings().isEmpty() && isInBrokerDirectory())
@@ -138,23 +146,24 @@ public final class StoredSettings {
 
     private boolean storeFileHas(String fileName, String lineStart) throws IOException {
         final String text =
-                SmallFile.read(state.files().fileSystem(), directory().resolveSibling(fileName));
+                SmallFile.read(context.files().fileSystem(), directory().resolveSibling(fileName));
         return text != null && text.lines().anyMatch(line -> line.startsWith(lineStart));
     }
 
     /** Reads the batch headers up to the first sign of compaction. */
     private boolean mayHaveCompactedBatches() {
-        final long[] next = {log.logStartOffset()};
+        final long[] next = {segments.view().startOffset()};
         final boolean[] hasSign = {false};
         try {
-            while (!hasSign[0] && next[0] < log.logEndOffset()) {
+            while (!hasSign[0] && next[0] < segments.view().endOffset()) {
                 final long from = next[0];
-                log.forEachBatch(from, from + Math.min(SCAN_OFFSETS, log.logEndOffset() - from), batch -> {
-                    hasSign[0] |= batch.baseOffset() > next[0]
-                            || (batch.attributes() & DELETE_HORIZON_MASK) != 0
-                            || batch.recordCount() < batch.nextOffset() - batch.baseOffset();
-                    next[0] = batch.nextOffset();
-                });
+                reader.forEachBatch(
+                        from, from + Math.min(SCAN_OFFSETS, segments.view().endOffset() - from), batch -> {
+                            hasSign[0] |= batch.baseOffset() > next[0]
+                                    || (batch.attributes() & DELETE_HORIZON_MASK) != 0
+                                    || batch.recordCount() < batch.nextOffset() - batch.baseOffset();
+                            next[0] = batch.nextOffset();
+                        });
                 hasSign[0] |= next[0] == from;
             }
             return hasSign[0];
@@ -165,16 +174,16 @@ public final class StoredSettings {
     }
 
     /** Changes the settings of the open log. */
-    void reconfigure(LogConfig given) {
+    public void reconfigure(LogConfig given) {
         // Set before the log is published, and never null afterwards.
         if (values == null) {
-            state.reconfigure(given);
+            settings.reconfigure(given);
             return;
         }
-        synchronized (state.flushLock()) {
+        synchronized (status.flushLock()) {
             final Map<String, String> before = Objects.requireNonNull(values);
             final Map<String, String> next = merged(before, given);
-            if (state.isClosed()) {
+            if (status.isClosed()) {
                 return;
             }
             apply(given, next);
@@ -184,7 +193,7 @@ public final class StoredSettings {
                 try {
                     writeOrRetry();
                 } catch (final IOException e) {
-                    throw state.fail("settings cannot be stored", e);
+                    throw status.fail("settings cannot be stored", e);
                 }
             }
         }
@@ -203,7 +212,7 @@ public final class StoredSettings {
     private void apply(LogConfig given, Map<String, String> next) {
         final LogConfig.Builder builder = given.toBuilder().cleanupPolicy(CleanupPolicy.NONE);
         try {
-            state.reconfigure(SettingsFile.apply(next, builder).build());
+            settings.reconfigure(SettingsFile.apply(next, builder).build());
         } catch (final IllegalArgumentException conflict) {
             throw new IllegalArgumentException(
                     "a setting conflicts with a stored one: directory=" + directory() + ", " + conflict.getMessage()
@@ -221,9 +230,9 @@ public final class StoredSettings {
         }
         try {
             // The topic id first: a directory without it is not opened again.
-            state.directorySync().sync();
-            SettingsFile.write(state.files().fileSystem(), directory(), current, ++generation);
-            state.bounds().raise(Bound.SETTINGS_GENERATION, generation);
+            flushPoint.directorySync().sync();
+            SettingsFile.write(context.files().fileSystem(), directory(), current, ++generation);
+            flushPoint.bounds().raise(Bound.SETTINGS_GENERATION, generation);
             isUnwritten = false;
             retryAtMs = Long.MAX_VALUE;
         } catch (final NoSpaceException | NoDescriptorException e) {
@@ -233,15 +242,15 @@ public final class StoredSettings {
                         "the settings of the log apply, but the disk is too full to store them",
                         "; set them at every open until there is space");
             }
-            retryAtMs = state.storeClock().nowMs() + RETRY_MS;
+            retryAtMs = context.storeClock().nowMs() + RETRY_MS;
         }
     }
 
     /** Repeats a write that found no space. */
     void maintain(long nowMs) throws IOException {
         if (nowMs >= retryAtMs) {
-            synchronized (state.flushLock()) {
-                if (!state.isClosed()) {
+            synchronized (status.flushLock()) {
+                if (!status.isClosed()) {
                     writeOrRetry();
                 }
             }
@@ -264,14 +273,14 @@ public final class StoredSettings {
     }
 
     private void warn(String what, String details) {
-        System.getLogger(Log.class.getName()).log(Level.WARNING, what + ": directory=" + directory() + details);
+        System.getLogger(LoggerNames.LOG).log(Level.WARNING, what + ": directory=" + directory() + details);
     }
 
     private boolean has(String fileName) {
-        return state.files().fileSystem().exists(directory().resolve(fileName));
+        return context.files().fileSystem().exists(directory().resolve(fileName));
     }
 
     private Path directory() {
-        return state.files().directory();
+        return context.files().directory();
     }
 }

@@ -11,7 +11,7 @@ import io.tidemark.log.checkpoint.TruncationHistory;
  */
 public final class TailPosition {
     /** The {@link #safeBelow()} of a reader that starts at the beginning and has read nothing yet. */
-    public static final long NOT_BEGUN = Long.MAX_VALUE;
+    public static final long NOT_BEGUN = CleanerProgress.NOT_BEGUN;
 
     private long offset;
     private long generation;

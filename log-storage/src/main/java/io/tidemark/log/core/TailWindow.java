@@ -7,6 +7,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SliceLease;
 import io.tidemark.log.segment.VerifiedBytes;
 import java.lang.ref.Cleaner;
 import java.util.Objects;
@@ -68,20 +69,18 @@ public final class TailWindow {
     private volatile boolean isAbandoned;
 
     /** Places an empty window before the batches of a read. Takes a lease, while the caller still holds its own. */
-    public void begin(MappedFile file, Segment source, int position, int from, int to) {
+    public void begin(SliceLease read) {
         clear();
+        final MappedFile file = read.held();
         mapping = file;
-        segment = source;
-        origin = position;
-        start = from;
-        readEnd = to;
+        segment = read.source();
+        origin = read.origin();
+        start = read.index();
+        readEnd = start + read.length();
         retain();
-    }
-
-    /** Takes a second lease on a copy of a segment, which nothing else keeps while the window rests. */
-    public void keepUntilCleared() {
-        if (Objects.requireNonNull(mapping).tryRetain()) {
-            keptCopy.set(mapping);
+        // Nothing else keeps a copy of a segment while the window rests.
+        if (read.source().isCopied() && file.tryRetain()) {
+            keptCopy.set(file);
         }
     }
 

@@ -2,7 +2,6 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
-import io.tidemark.log.Log;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TimestampType;
@@ -35,7 +34,7 @@ final class TimestampSearch {
     /**
      * Searches.
      *
-     * @return an offset, {@link Log#NO_OFFSET} when every record is older
+     * @return an offset, {@code NO_OFFSET} when every record is older
      */
     long run() {
         for (int i = view.floor(view.startOffset()); i < view.segmentCount(); i++) {
@@ -43,19 +42,19 @@ final class TimestampSearch {
             final int size = segment.size();
             if (size > 0 && (segment.maxTimestamp() >= timestamp || !segment.hasAllTimes())) {
                 final long found = in(segment, size);
-                if (found != Log.NO_OFFSET) {
+                if (found != BatchDescriptor.NO_OFFSET) {
                     return found;
                 }
             }
         }
-        return Log.NO_OFFSET;
+        return BatchDescriptor.NO_OFFSET;
     }
 
     private long in(Segment segment, int size) {
         final MappedFile mapping = segment.acquire();
         if (mapping == null) {
             // Retired by a truncation, which the caller will notice.
-            return Log.NO_OFFSET;
+            return BatchDescriptor.NO_OFFSET;
         }
         try {
             final long older = segment.offsetBelow(timestamp);
@@ -71,13 +70,13 @@ final class TimestampSearch {
                 next = BatchDescriptor.lastOffset(buffer, at) + 1;
                 if (BatchDescriptor.maxTimestamp(buffer, at) >= timestamp) {
                     final long found = inBatch(segment, FileView.batchAt(buffer, at, bytes), at, bytes);
-                    if (found != Log.NO_OFFSET) {
+                    if (found != BatchDescriptor.NO_OFFSET) {
                         return found;
                     }
                 }
                 at += bytes;
             }
-            return Log.NO_OFFSET;
+            return BatchDescriptor.NO_OFFSET;
         } finally {
             mapping.release();
         }
@@ -93,7 +92,7 @@ final class TimestampSearch {
             }
             final long found =
                     SharedRecordStreams.find(buffer, 0, bytes, (offset, time) -> time >= timestamp && offset >= start);
-            return found < 0 ? Log.NO_OFFSET : found;
+            return found < 0 ? BatchDescriptor.NO_OFFSET : found;
         } catch (final MissingCodecException e) {
             // Without the codec, return the batch start, so that the reader misses nothing.
             return Math.max(BatchDescriptor.baseOffset(buffer, 0), start);

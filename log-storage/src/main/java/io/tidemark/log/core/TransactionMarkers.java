@@ -1,8 +1,5 @@
 package io.tidemark.log.core;
 
-import io.tidemark.log.InvalidBatchException;
-import io.tidemark.log.Log;
-import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.compaction.RecordFilter.Outcome;
@@ -20,7 +17,6 @@ import java.util.function.Predicate;
  * reads scan each batch header once. Thread-safe; never called for a log without transactional batches.
  */
 public final class TransactionMarkers {
-    private static final int READ_BYTES = 64 << 10;
     private static final int KEY_BYTES = 2 * Short.BYTES;
     private static final int ABORT = 0;
     private static final int COMMIT = 1;
@@ -39,16 +35,8 @@ public final class TransactionMarkers {
         boolean scan(long fromOffset, Predicate<RecordBatch> isLast);
     }
 
-    public boolean isAborted(Log log, long generation, RecordBatch batch) {
-        return isAborted((from, isLast) -> scan(log, from, isLast), generation, batch);
-    }
-
     public boolean isAborted(Source log, long generation, RecordBatch batch) {
         return outcome(log, generation, batch) == Outcome.ABORTED;
-    }
-
-    Outcome outcome(Log log, long generation, RecordBatch batch) {
-        return outcome((from, isLast) -> scan(log, from, isLast), generation, batch);
     }
 
     void onMarkerAppended() {
@@ -60,7 +48,7 @@ public final class TransactionMarkers {
         return markersAppended.get();
     }
 
-    private synchronized Outcome outcome(Source log, long generation, RecordBatch batch) {
+    public synchronized Outcome outcome(Source log, long generation, RecordBatch batch) {
         final long offset = batch.nextOffset();
         if (generation != scannedGeneration || offset < scannedFrom || offset > scannedTo) {
             markers.clear();
@@ -88,27 +76,6 @@ public final class TransactionMarkers {
             scannedTo = Math.max(scannedTo + 1, batch.nextOffset());
             return batch.isControl() && batch.producerId() == producerId;
         });
-    }
-
-    private static boolean scan(Log log, long fromOffset, Predicate<RecordBatch> isLast) {
-        long next = fromOffset;
-        final RecordBatch batch = new RecordBatch();
-        try (LogSlice slice = new LogSlice()) {
-            while (log.read(next, READ_BYTES, Long.MAX_VALUE, slice)) {
-                final int end = slice.index() + slice.length();
-                for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
-                    try {
-                        if (isLast.test(batch.wrap(slice.buffer(), at, end - at))) {
-                            return true;
-                        }
-                    } catch (final InvalidBatchException e) {
-                        throw Internals.get().errorAt(slice, at, e);
-                    }
-                    next = Math.max(next + 1, batch.nextOffset());
-                }
-            }
-            return false;
-        }
     }
 
     private void addMarker(RecordBatch batch) {

@@ -216,7 +216,7 @@ public final class WriterGuard {
         }
     }
 
-    boolean isOwnedByCaller() {
+    public boolean isOwnedByCaller() {
         return owner == Thread.currentThread();
     }
 

@@ -68,6 +68,9 @@ public final class BatchDescriptor {
     /** Timestamp that represents none. */
     public static final long NO_TIMESTAMP = -1;
 
+    public static final long NO_OFFSET = -1;
+    public static final int NO_EPOCH = -1;
+
     private BatchDescriptor() {}
 
     /**

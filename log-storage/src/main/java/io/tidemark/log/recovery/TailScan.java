@@ -1,10 +1,10 @@
 package io.tidemark.log.recovery;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
 import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.format.BatchDefect;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -31,8 +31,8 @@ final class TailScan {
     private long endOffset;
 
     private long batchesEnd;
-    private int lastEpoch = Log.NO_EPOCH;
-    private int secondLastEpoch = Log.NO_EPOCH;
+    private int lastEpoch = BatchDescriptor.NO_EPOCH;
+    private int secondLastEpoch = BatchDescriptor.NO_EPOCH;
     private long scannedBytes;
     private boolean areGapsLegal;
 

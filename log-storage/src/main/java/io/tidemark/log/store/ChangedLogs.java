@@ -1,8 +1,7 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
-import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.MaintenanceFlag;
+import io.tidemark.log.core.OpenLog;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,18 +13,18 @@ final class ChangedLogs {
     private static final int SMALL_STORE_LOGS = 64;
     private static final long INTERVAL_MS = 1_000;
 
-    private final List<Log> selected = new ArrayList<>();
+    private final List<OpenLog> selected = new ArrayList<>();
     private final List<MaintenanceFlag> flags = new ArrayList<>();
     private final MaintenanceFlag any = new MaintenanceFlag();
-    private List<Log> known = List.of();
+    private List<OpenLog> known = List.of();
     private long allDueMs = Long.MIN_VALUE;
 
     /** Takes the cached list of {@link OpenLogs}. The result is valid until the next call. */
     @SuppressWarnings("ReferenceEquality")
-    List<Log> select(List<Log> logs, long nowMs) {
+    List<OpenLog> select(List<OpenLog> logs, long nowMs) {
         if (logs != known) {
             flags.clear();
-            logs.forEach(log -> flags.add(LogMaintenance.of(log).flag()));
+            logs.forEach(log -> flags.add(log.owners().status().changed()));
             flags.forEach(flag -> flag.reportTo(any));
             known = logs;
         }

@@ -1,16 +1,17 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.core.FailureMarker;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.integrity.LogSalvage;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.segment.DeferredFileCleanup;
@@ -99,7 +100,7 @@ final class ClosedLog {
 
     static long highestPosition(FileSystem fileSystem, StoreMetadata store, TopicPartition partition)
             throws IOException {
-        if (!partition.equals(StandaloneLogRunner.STANDALONE)) {
+        if (!partition.equals(DirectoryLayout.STANDALONE)) {
             return 0;
         }
         try {
@@ -111,14 +112,14 @@ final class ClosedLog {
     }
 
     private @Nullable PositionsFile positionsFile() {
-        return isOnlyCopy && partition.equals(StandaloneLogRunner.STANDALONE)
+        return isOnlyCopy && partition.equals(DirectoryLayout.STANDALONE)
                 ? new PositionsFile(fileSystem, store.directory())
                 : null;
     }
 
     /** Makes the bounds describe the log as it was opened, and warns where they could not be checked. */
-    void opened(Log log, LogEvidence evidence) throws IOException {
-        final long start = log.logStartOffset();
+    void opened(OpenLog log, LogEvidence evidence) throws IOException {
+        final long start = log.view().startOffset();
         if (bounds.get(Bound.LOG_START) > start) {
             warn("the log start checkpoint is older than the log, so deleted records may be visible again: directory="
                     + logDir.directory() + ", logStartOffset=" + start + ", before=" + bounds.get(Bound.LOG_START)
@@ -134,7 +135,7 @@ final class ClosedLog {
     }
 
     static void warn(String text) {
-        System.getLogger(Log.class.getName()).log(System.Logger.Level.WARNING, text);
+        System.getLogger(LoggerNames.LOG).log(System.Logger.Level.WARNING, text);
     }
 
     /** What {@link #salvage} may change. */

@@ -1,8 +1,7 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.core.LogCleaner;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.retention.LogFacts;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -25,11 +24,11 @@ final class CompactionRound {
     private long nextMs = Long.MIN_VALUE;
 
     /** Begins a round if there is anything to compact, and returns whether one is running. */
-    boolean begin(List<Log> logs, List<LogFacts> facts, long bytesMax, long nowMs) {
+    boolean begin(List<OpenLog> logs, List<LogFacts> facts, long bytesMax, long nowMs) {
         if (pending.isEmpty() && nowMs >= nextMs) {
             beganMs = nowMs;
             for (int i = 0; i < logs.size(); i++) {
-                final LogCleaner cleaner = LogMaintenance.of(logs.get(i)).cleaner();
+                final LogCleaner cleaner = logs.get(i).cleaner();
                 if (cleaner.force(facts.get(i), bytesMax / LARGE_PART, nowMs)) {
                     pending.add(cleaner);
                 }

@@ -1,6 +1,5 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.checkpoint.LowerBounds;
@@ -16,7 +15,10 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /** Recognizes directories that Kafka or a later release wrote, so that none is mistaken for an empty log. */
-final class DirectoryLayout {
+public final class DirectoryLayout {
+    /** The name of a standalone log in its data directory. */
+    public static final TopicPartition STANDALONE = new TopicPartition("log", 0);
+
     private final FileSystem fileSystem;
     private final boolean isFirstUse;
 
@@ -35,8 +37,8 @@ final class DirectoryLayout {
         }
     }
 
-    /** Rejects a data directory that has logs, but not the one that {@link Log#open} uses. */
-    static void requireStandalone(FileSystem fileSystem, Path directory, TopicPartition standalone) {
+    /** Rejects a data directory that has logs, but not the one that {@code Log.open} uses. */
+    public static void requireStandalone(FileSystem fileSystem, Path directory, TopicPartition standalone) {
         final LogDirectories directories = new LogDirectories(fileSystem, directory);
         if (!fileSystem.isDirectory(directory) || fileSystem.isDirectory(directories.directoryOf(standalone))) {
             return;

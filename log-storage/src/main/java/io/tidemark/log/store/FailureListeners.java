@@ -1,17 +1,17 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.thread.Headroom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The listeners of {@link Log#onFailure}, until they are called or their log is closed. Thread-safe. */
+/** The listeners of {@code Log.onFailure}, until they are called or their log is closed. Thread-safe. */
 public final class FailureListeners {
-    private record Entry(Log log, Consumer<StorageException> listener) {}
+    private record Entry(OpenLog log, Consumer<StorageException> listener) {}
 
     private record Call(Consumer<StorageException> listener, StorageException failure) {}
 
@@ -19,11 +19,11 @@ public final class FailureListeners {
 
     FailureListeners() {}
 
-    synchronized void add(Log log, Consumer<StorageException> listener) {
+    public synchronized void add(OpenLog log, Consumer<StorageException> listener) {
         entries.add(new Entry(log, listener));
     }
 
-    synchronized void remove(Log log) {
+    synchronized void remove(OpenLog log) {
         for (int i = entries.size() - 1; i >= 0; i--) {
             if (entries.get(i).log == log) {
                 entries.remove(i);
@@ -37,7 +37,7 @@ public final class FailureListeners {
             try {
                 call.listener.accept(call.failure);
             } catch (final RuntimeException | Error e) {
-                System.getLogger(Log.class.getName()).log(System.Logger.Level.ERROR, "failure listener threw", e);
+                System.getLogger(LoggerNames.LOG).log(System.Logger.Level.ERROR, "failure listener threw", e);
             }
         }
     }
@@ -51,7 +51,7 @@ public final class FailureListeners {
                     return null;
                 }
                 final Call call =
-                        new Call(entry.listener, LogMaintenance.of(entry.log).failure());
+                        new Call(entry.listener, entry.log.owners().status().failed("log has failed"));
                 entries.remove(i);
                 return call;
             }

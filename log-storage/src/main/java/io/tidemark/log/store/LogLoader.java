@@ -1,7 +1,6 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.OnCorruption;
 import io.tidemark.log.SalvageReport;
@@ -10,9 +9,11 @@ import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.StoreState;
+import io.tidemark.log.core.DirectorySync;
 import io.tidemark.log.core.FailureMarker;
-import io.tidemark.log.core.Internals;
-import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.LogContext;
+import io.tidemark.log.core.LogOwners;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
@@ -41,6 +42,7 @@ public final class LogLoader {
     private final StoreMetadata storeMetadata;
     private final MappingCache cache;
     private final StoreContext host;
+    private final OpenLog.Listener listener;
     private final DirectoryLayout layout;
 
     public LogLoader(
@@ -48,12 +50,14 @@ public final class LogLoader {
             LogDirectories directories,
             StoreMetadata storeMetadata,
             MappingCache cache,
-            StoreContext host) {
+            StoreContext host,
+            OpenLog.Listener listener) {
         this.fileSystem = fileSystem;
         this.directories = directories;
         this.storeMetadata = storeMetadata;
         this.cache = cache;
         this.host = host;
+        this.listener = listener;
         this.layout = new DirectoryLayout(fileSystem, storeMetadata.state().equals(StoreState.NEW));
     }
 
@@ -63,7 +67,7 @@ public final class LogLoader {
     }
 
     /** Opens or creates a log. A replica may lack records, because the caller can fetch them from elsewhere. */
-    public Log open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use, boolean isReplica)
+    public OpenLog open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use, boolean isReplica)
             throws IOException {
         final boolean isOnlyCopy = !isReplica && !storeMetadata.isBrokers();
         final SegmentDirectory logDir = new SegmentDirectory(
@@ -186,7 +190,7 @@ public final class LogLoader {
                 + storeMetadata.directory() + "' or Log.salvage";
     }
 
-    private Log start(TopicPartition partition, UUID topicId, Recovered found, LogConfig config, LogUse use)
+    private OpenLog start(TopicPartition partition, UUID topicId, Recovered found, LogConfig config, LogUse use)
             throws IOException {
         final RecoveredLog recovered = found.log();
         final SegmentDirectory logDir = found.logDir();
@@ -204,27 +208,30 @@ public final class LogLoader {
                 SuspectPages.rewrite(fileSystem, recovered.view(), recovered.flushedOffset());
                 FailureMarker.remove(logDir);
             }
-            final LogState state = new LogState(partition, config, logDir, host, recovered, use.retentionLimit());
-            state.useBounds(found.closed().bounds());
+            final LogContext context = new LogContext(
+                    partition, logDir, host, use.retentionLimit(), config.batchBytesMax(), use.isStandalone());
+            final LogOwners owners =
+                    LogOwners.of(context, config, recovered, found.closed().bounds());
+            final DirectorySync directorySync = owners.flushPoint().directorySync();
             if (found.isNew()) {
-                state.directorySync().created();
+                directorySync.created();
             } else if (lastStop != LastStop.CLEAN) {
-                state.directorySync().doubted();
+                directorySync.doubted();
                 // Sync now, because it needs disk space that may be gone by the first flush.
-                state.directorySync().sync();
+                directorySync.sync();
             }
-            state.loadCleanerCheckpoint();
-            final Log log = Internals.get().newLog(state, recovered.report(), use.isShared());
-            if (logStart > log.logEndOffset()) {
+            owners.progress().load();
+            final OpenLog log = new OpenLog(owners, recovered, use.isShared(), listener);
+            if (logStart > log.view().endOffset()) {
                 // All records were deleted, and their offsets must not be reused (ST-05).
-                log.truncateFullyAndStartAt(logStart);
-                log.releaseOwnership();
+                log.truncate(logStart, true, () -> {});
+                log.ownership().releaseOwnership();
             }
             // Checkpoints beyond the end describe lost records, not the ones that will replace them.
-            storeMetadata.offsets().lowerRecoveryPoint(partition, log.logEndOffset());
-            storeMetadata.offsets().lowerHighWatermark(partition, log.logEndOffset());
+            storeMetadata.offsets().lowerRecoveryPoint(partition, log.view().endOffset());
+            storeMetadata.offsets().lowerHighWatermark(partition, log.view().endOffset());
             if (found.evidence().isImported()) {
-                finishImport(log, state, topicId);
+                finishImport(log, logDir.directory(), topicId);
             }
             found.closed().opened(log, found.evidence());
             isOpen = true;
@@ -237,13 +244,13 @@ public final class LogLoader {
     }
 
     /** The usual recovery rules apply from now on, so the recovery point must lie above any gaps. */
-    private void finishImport(Log log, LogState state, UUID topicId) throws IOException {
-        log.flush();
-        storeMetadata.offsets().writeRecoveryPoint(log.partition(), log.logEndOffset());
-        if (state.view().sizeBytes() > 0) {
-            SegmentGaps.allowBelow(fileSystem, state.files().directory(), log.logEndOffset());
+    private void finishImport(OpenLog log, Path directory, UUID topicId) throws IOException {
+        log.flusher().flush();
+        storeMetadata.offsets().writeRecoveryPoint(log.partition(), log.view().endOffset());
+        if (log.view().sizeBytes() > 0) {
+            SegmentGaps.allowBelow(fileSystem, directory, log.view().endOffset());
         }
-        layout.finishImport(state.files().directory(), topicId);
+        layout.finishImport(directory, topicId);
     }
 
     private RecoveredLog recover(TopicPartition partition, SegmentDirectory logDir, LogEvidence evidence)

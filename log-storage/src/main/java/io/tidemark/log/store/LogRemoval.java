@@ -1,9 +1,7 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.core.Internals;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import java.io.IOException;
@@ -108,7 +106,7 @@ public final class LogRemoval {
      *
      * @return false when there is no such log of this topic
      */
-    public synchronized boolean remove(TopicPartition partition, UUID topicId, @Nullable Log open, String suffix)
+    public synchronized boolean remove(TopicPartition partition, UUID topicId, @Nullable OpenLog open, String suffix)
             throws IOException {
         final boolean isPresent = directories.isPresent(partition, topicId);
         if (open == null
@@ -126,11 +124,11 @@ public final class LogRemoval {
         if (open != null) {
             if (suffix.equals(DELETED) || !isPresent) {
                 // Release the open log even if its directory was deleted externally.
-                Internals.get().abandon(open);
+                open.abandon();
             } else {
                 open.close();
             }
-            LogMaintenance.of(open).backgroundFlush().awaitClosedFiles();
+            open.backgroundFlush().awaitClosedFiles();
         }
         // Cancel pending file cleanup, because a new log may reuse the file names.
         final List<MappedFile> leased = cleanup.takeBelow(directories.directoryOf(partition));

@@ -1,6 +1,5 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
@@ -8,6 +7,7 @@ import io.tidemark.log.checkpoint.OffsetCheckpoint;
 import io.tidemark.log.checkpoint.SealedOffsets;
 import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
@@ -163,7 +163,7 @@ public final class OffsetCheckpoints {
     }
 
     /** Records a log and its flushed offset in memory, for the next checkpoint. */
-    synchronized void updateRecoveryPoint(Log log) {
+    synchronized void updateRecoveryPoint(OpenLog log) {
         arePointsWritten &= recoveryPoints.put(log.partition(), log.flushedOffset()) != null;
     }
 
@@ -199,9 +199,9 @@ public final class OffsetCheckpoints {
             return 0;
         }
         boolean hasMoved = !areStartsWritten;
-        final List<Log> logs = open.all();
+        final List<OpenLog> logs = open.all();
         for (int i = 0; i < logs.size(); i++) {
-            final Log log = logs.get(i);
+            final OpenLog log = logs.get(i);
             // Read under the monitor: a truncation lowers the flushed offset first and then the recovery point.
             final long flushed = log.flushedOffset();
             final Long before = recoveryPoints.get(log.partition());
@@ -258,7 +258,7 @@ public final class OffsetCheckpoints {
         final Map<TopicPartition, Long> raised = new HashMap<>();
         for (final LogStartChange change : changes) {
             // Checked under the monitor: a truncation increments its count before lowering the start.
-            final TopicPartition partition = change.log().partition();
+            final TopicPartition partition = change.partition();
             if (change.isCurrent() && change.startOffset() > logStart(partition)) {
                 raised.put(partition, change.startOffset());
             }

@@ -1,7 +1,7 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.core.OpenLog;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The open logs of a store. The list is cached, so that maintenance does not allocate. Thread-safe. */
 public final class OpenLogs {
-    private final Map<TopicPartition, Log> logs = new ConcurrentHashMap<>();
-    private volatile @Nullable List<Log> all;
+    private final Map<TopicPartition, OpenLog> logs = new ConcurrentHashMap<>();
+    private volatile @Nullable List<OpenLog> all;
 
     public OpenLogs() {}
 
@@ -19,29 +19,29 @@ public final class OpenLogs {
      *
      * @return null if it is not open
      */
-    public @Nullable Log get(TopicPartition partition) {
+    public @Nullable OpenLog get(TopicPartition partition) {
         return logs.get(partition);
     }
 
-    public synchronized void add(Log log) {
+    public synchronized void add(OpenLog log) {
         logs.put(log.partition(), log);
         all = null;
     }
 
     /** Removes a log; another one of the same name stays. */
-    public synchronized void remove(Log log) {
+    public synchronized void remove(OpenLog log) {
         if (logs.remove(log.partition(), log)) {
             all = null;
         }
     }
 
-    public List<Log> all() {
-        final List<Log> known = all;
+    public List<OpenLog> all() {
+        final List<OpenLog> known = all;
         return known == null ? list() : known;
     }
 
-    private synchronized List<Log> list() {
-        final List<Log> made = List.copyOf(logs.values());
+    private synchronized List<OpenLog> list() {
+        final List<OpenLog> made = List.copyOf(logs.values());
         all = made;
         return made;
     }

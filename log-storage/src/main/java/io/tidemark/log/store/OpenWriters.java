@@ -1,10 +1,10 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.segment.SegmentWriter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -28,7 +28,7 @@ public final class OpenWriters {
     private final int writersMax;
     private final int activeWritersMax;
     private final FileSystem fileSystem;
-    private final Set<Log> due = ConcurrentHashMap.newKeySet();
+    private final Set<OpenLog> due = ConcurrentHashMap.newKeySet();
     private volatile boolean mayExceedLimit;
 
     public OpenWriters(LogStoreConfig config, FileSystem fileSystem) {
@@ -42,7 +42,7 @@ public final class OpenWriters {
         return mayExceedLimit;
     }
 
-    private int excess(List<Log> logs, boolean isDiskLow, long nowMs) {
+    private int excess(List<OpenLog> logs, boolean isDiskLow, long nowMs) {
         if (logs.size() <= writersMax) {
             return 0;
         }
@@ -50,11 +50,12 @@ public final class OpenWriters {
         int active = 0;
         long bufferBytes = 0;
         for (int i = 0; i < logs.size(); i++) {
-            final LogMaintenance log = LogMaintenance.of(logs.get(i));
-            if (log.hasWriter()) {
+            final OpenLog log = logs.get(i);
+            final SegmentWriter writer = log.active().writer();
+            if (writer != null) {
                 count++;
-                bufferBytes += log.writerBufferBytes();
-                if (bufferBytes <= BUFFER_BYTES_MAX && log.isWrittenSince(nowMs - IDLE_MS)) {
+                bufferBytes += writer.bufferBytes();
+                if (bufferBytes <= BUFFER_BYTES_MAX && log.retention().isWrittenSince(nowMs - IDLE_MS)) {
                     active++;
                 }
             }
@@ -68,25 +69,27 @@ public final class OpenWriters {
     }
 
     /** Parks the writers above the limit. Maintenance thread only; blocks on fsync. */
-    int park(List<Log> logs, boolean isDiskLow, long nowMs) {
+    int park(List<OpenLog> logs, boolean isDiskLow, long nowMs) {
         mayExceedLimit = false;
         final int excess = excess(logs, isDiskLow, nowMs);
         if (excess <= 0) {
             return 0;
         }
         mayExceedLimit = true;
-        final List<Log> open = new ArrayList<>();
-        for (final Log log : logs) {
-            if (LogMaintenance.of(log).hasWriter() && !log.isFailed() && !log.hasOwnerWork()) {
+        final List<OpenLog> open = new ArrayList<>();
+        for (final OpenLog log : logs) {
+            if (log.active().writer() != null
+                    && !log.isFailed()
+                    && !log.active().hasRequests()) {
                 open.add(log);
             }
         }
-        open.sort(Comparator.comparingLong(log -> LogMaintenance.of(log).changedMs()));
+        open.sort(Comparator.comparingLong(log -> log.retention().changedMs()));
         int work = 0;
         final int asked = Math.min(open.size(), Math.min(AT_ONCE_MAX, excess));
         for (int i = 0; i < asked; i++) {
             try {
-                work += LogMaintenance.of(open.get(i)).park();
+                work += open.get(i).park();
             } catch (final StorageException | IllegalStateException e) {
                 // The log failed or was closed, which its next use reports.
             }
@@ -94,22 +97,22 @@ public final class OpenWriters {
         return work;
     }
 
-    void due(Log log) {
+    void due(OpenLog log) {
         due.add(log);
     }
 
     /** Runs the pending owner work of the caller's logs before it opens a writer. */
     void doDueWork() {
         mayExceedLimit = true;
-        for (final Iterator<Log> all = due.iterator(); all.hasNext(); ) {
-            final Log log = all.next();
-            final boolean isOurs = log.hasOwnerWork() && LogMaintenance.of(log).isOwnedByCaller();
-            if (isOurs || !log.hasOwnerWork()) {
+        for (final Iterator<OpenLog> all = due.iterator(); all.hasNext(); ) {
+            final OpenLog log = all.next();
+            final boolean isOurs = log.active().hasRequests() && log.ownership().isOwnedByCaller();
+            if (isOurs || !log.active().hasRequests()) {
                 all.remove();
             }
             if (isOurs) {
                 try {
-                    log.doOwnerWork();
+                    log.writes().doDueWork();
                 } catch (final StorageException | IllegalStateException e) {
                     // That log has failed or was closed; the one that is appended to has not.
                 }
@@ -117,7 +120,7 @@ public final class OpenWriters {
         }
     }
 
-    void closed(Log log) {
+    void closed(OpenLog log) {
         due.remove(log);
     }
 }

@@ -1,8 +1,7 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
-import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import java.io.IOException;
@@ -10,26 +9,26 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Applies {@link Log#scheduleDeleteBefore}, with one checkpoint write for all logs. Maintenance thread only. */
+/** Applies {@code Log.scheduleDeleteBefore}, with one checkpoint write for all logs. Maintenance thread only. */
 final class ScheduledDeletions {
     private static final long INTERVAL_MS = 100;
 
     private final OffsetCheckpoints offsets;
-    private final Map<LogMaintenance, LogStartChange> due = new LinkedHashMap<>();
+    private final Map<OpenLog, LogStartChange> due = new LinkedHashMap<>();
     private long nextMs = Long.MIN_VALUE;
 
     ScheduledDeletions(OffsetCheckpoints offsets) {
         this.offsets = offsets;
     }
 
-    int run(List<Log> open, long nowMs) throws IOException {
+    int run(List<OpenLog> open, long nowMs) throws IOException {
         if (nowMs < nextMs) {
             return 0;
         }
         nextMs = nowMs + INTERVAL_MS;
         try {
             for (int i = 0; i < open.size(); i++) {
-                prepare(LogMaintenance.of(open.get(i)));
+                prepare(open.get(i));
             }
             if (!due.isEmpty()) {
                 offsets.raiseLogStarts(List.copyOf(due.values()));
@@ -44,9 +43,9 @@ final class ScheduledDeletions {
         }
     }
 
-    private void prepare(LogMaintenance log) {
+    private void prepare(OpenLog log) {
         try {
-            final LogStartChange change = log.prepareScheduledStart();
+            final LogStartChange change = log.retention().prepareScheduled();
             if (change != null) {
                 due.put(log, change);
             }
@@ -55,15 +54,15 @@ final class ScheduledDeletions {
         }
     }
 
-    private static void delete(LogMaintenance log, LogStartChange change) {
+    private static void delete(OpenLog log, LogStartChange change) {
         try {
-            log.delete(change.startOffset(), change.truncations());
+            log.retention().delete(change.startOffset(), change.truncations());
         } catch (final IOException | RuntimeException e) {
             onFailure(log, e);
         }
     }
 
-    private static void onFailure(LogMaintenance log, Exception cause) {
+    private static void onFailure(OpenLog log, Exception cause) {
         if (!NoDescriptorException.explains(cause)) {
             log.fail(cause);
         }

@@ -1,11 +1,10 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.CompactionPass;
 import io.tidemark.log.core.LogCleaner;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +33,7 @@ public final class StoreCleaner {
     }
 
     /** Starts a pass that is due, or runs one step of the current pass. Returns the number of work items. */
-    public synchronized int run(List<Log> logs, long nowMs) {
+    public synchronized int run(List<OpenLog> logs, long nowMs) {
         final Running current = running;
         if (current == null) {
             return nowMs < checkAtMs ? 0 : beginNext(logs, nowMs);
@@ -55,11 +54,11 @@ public final class StoreCleaner {
         return 1;
     }
 
-    private int beginNext(List<Log> logs, long nowMs) {
+    private int beginNext(List<OpenLog> logs, long nowMs) {
         int work = 0;
         for (int i = 0; i < logs.size(); i++) {
             turn = (turn + 1) % logs.size();
-            final LogMaintenance log = LogMaintenance.of(logs.get(turn));
+            final OpenLog log = logs.get(turn);
             if (!log.cleaner().isEnabled(nowMs)) {
                 continue;
             }
@@ -85,9 +84,9 @@ public final class StoreCleaner {
     }
 
     /** Compacts a log on the calling thread, in place of the current pass. */
-    public synchronized void compactNow(Log log) {
+    public synchronized void compactNow(OpenLog log) {
         stop(true);
-        LogMaintenance.of(log).cleaner().compactNow(memoryBytes);
+        log.compactNow(memoryBytes);
     }
 
     /** Ends the current pass, if any. Segments that it has replaced stay compacted. */

@@ -1,9 +1,8 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.core.BackgroundFlush;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -63,13 +62,13 @@ public final class StoreFlusher {
     }
 
     /** Starts a round if one is due and none is in flight. Returns the number of logs in it. */
-    int run(List<Log> all, List<Log> changed, long nowMs) {
+    int run(List<OpenLog> all, List<OpenLog> changed, long nowMs) {
         // Read first, so that the counts include the effect of the last round.
         final boolean isBusy = isInFlight;
         due.clear();
         count(changed, changed.size() == all.size(), nowMs);
         for (int i = 0; i < changed.size(); i++) {
-            final BackgroundFlush log = LogMaintenance.of(changed.get(i)).backgroundFlush();
+            final BackgroundFlush log = changed.get(i).backgroundFlush();
             if (log.hasRolled() || log.unflushedBytes() >= logBytesMax) {
                 final boolean isDue =
                         log.hasRolled() || (log.unflushedSinceMs() <= nowMs - DELAY_MS && !isInBurst(log, nowMs));
@@ -89,7 +88,7 @@ public final class StoreFlusher {
         return due.isEmpty() ? 0 : start(nowMs);
     }
 
-    private void count(List<Log> changed, boolean isAll, long nowMs) {
+    private void count(List<OpenLog> changed, boolean isAll, long nowMs) {
         if (nowMs - windowMs >= WINDOW_MS) {
             earlierMs = windowMs;
             earlierBytes = windowBytes;
@@ -98,7 +97,7 @@ public final class StoreFlusher {
         }
         long bytes = 0;
         for (int i = 0; i < changed.size(); i++) {
-            final BackgroundFlush log = LogMaintenance.of(changed.get(i)).backgroundFlush();
+            final BackgroundFlush log = changed.get(i).backgroundFlush();
             final long change = log.count(nowMs);
             storeBytes += change;
             windowBytes += Math.max(0, change);
@@ -119,12 +118,12 @@ public final class StoreFlusher {
     }
 
     /** Adds logs that are not due by themselves, until the rest of them fit the store's limit. */
-    private void addLargest(List<Log> all, long nowMs) {
+    private void addLargest(List<OpenLog> all, long nowMs) {
         final List<BackgroundFlush> small = new ArrayList<>();
         long bytes = 0;
         storeBytes = 0;
-        for (final Log each : all) {
-            final BackgroundFlush log = LogMaintenance.of(each).backgroundFlush();
+        for (final OpenLog each : all) {
+            final BackgroundFlush log = each.backgroundFlush();
             storeBytes += log.unflushedBytes();
             final boolean isSmall = log.unflushedBytes() > 0 && log.unflushedBytes() < logBytesMax && !log.hasRolled();
             if (isSmall && log.isReady(nowMs) && !isInBurst(log, nowMs)) {

@@ -1,13 +1,12 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
-import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.SizeLimit;
 import io.tidemark.log.core.StoreCallbacks;
+import io.tidemark.log.io.internal.LoggerNames;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -16,25 +15,22 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The store's implementation of {@link StoreCallbacks}. Thread-safe. */
-public final class StoreListeners implements StoreCallbacks {
+/** Receives the calls from a store's logs. Thread-safe. */
+public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     private final OpenLogs logs;
     private final StoreMetadata storeMetadata;
     private final OpenWriters writers;
     private final SizeLimit sizeLimit;
     private final FailureListeners failureListeners = new FailureListeners();
-    private final Consumer<Log> compaction;
     private final Set<TopicPartition> failed = ConcurrentHashMap.newKeySet();
-    private volatile Consumer<Log> ownerWorkListener = log -> {};
-    private volatile @Nullable BiPredicate<Log, CorruptLogException> corruptionListener;
+    private volatile Consumer<OpenLog> ownerWorkListener = log -> {};
+    private volatile @Nullable BiPredicate<OpenLog, CorruptLogException> corruptionListener;
 
-    public StoreListeners(
-            OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, Consumer<Log> compaction, long bytesMax) {
+    public StoreListeners(OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, long bytesMax) {
         this.sizeLimit = new SizeLimit(bytesMax, logs::all);
         this.logs = logs;
         this.storeMetadata = storeMetadata;
         this.writers = writers;
-        this.compaction = compaction;
     }
 
     /** Returns the logs that were closed after a failure, whose directories may be gone. */
@@ -46,16 +42,16 @@ public final class StoreListeners implements StoreCallbacks {
         return failureListeners;
     }
 
-    public void onOwnerWork(Consumer<Log> listener) {
+    public void onOwnerWork(Consumer<OpenLog> listener) {
         ownerWorkListener = listener;
     }
 
-    public void onCorruption(BiPredicate<Log, CorruptLogException> listener) {
+    public void onCorruption(BiPredicate<OpenLog, CorruptLogException> listener) {
         corruptionListener = listener;
     }
 
-    private static void report(Log log, CorruptLogException corruption) {
-        System.getLogger(Log.class.getName())
+    private static void report(OpenLog log, CorruptLogException corruption) {
+        System.getLogger(LoggerNames.LOG)
                 .log(
                         System.Logger.Level.ERROR,
                         "log is corrupt but stays in use: log=" + log.partition()
@@ -85,7 +81,7 @@ public final class StoreListeners implements StoreCallbacks {
     }
 
     @Override
-    public void ownerWork(Log log) {
+    public void ownerWork(OpenLog log) {
         writers.due(log);
         ownerWorkListener.accept(log);
     }
@@ -101,14 +97,9 @@ public final class StoreListeners implements StoreCallbacks {
     }
 
     @Override
-    public void onFailure(Log log, Consumer<StorageException> listener) {
-        failureListeners.add(log, listener);
-    }
-
-    @Override
-    public boolean mustFail(Log log, CorruptLogException corruption) {
-        final BiPredicate<Log, CorruptLogException> listener = corruptionListener;
-        final boolean isReplica = LogMaintenance.of(log).closedSegments().isReplica();
+    public boolean mustFail(OpenLog log, CorruptLogException corruption) {
+        final BiPredicate<OpenLog, CorruptLogException> listener = corruptionListener;
+        final boolean isReplica = log.owners().context().isReplica();
         final boolean fails = listener == null ? isReplica : listener.test(log, corruption);
         if (!fails && !isReplica) {
             report(log, corruption);
@@ -117,7 +108,7 @@ public final class StoreListeners implements StoreCallbacks {
     }
 
     @Override
-    public void closed(Log log) {
+    public void closed(OpenLog log) {
         if (log.isFailed()) {
             failed.add(log.partition());
         }
@@ -132,10 +123,5 @@ public final class StoreListeners implements StoreCallbacks {
     @Override
     public SizeLimit sizeLimit() {
         return sizeLimit;
-    }
-
-    @Override
-    public void compact(Log log) {
-        compaction.accept(log);
     }
 }

@@ -1,13 +1,12 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
-import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.LogFileCheck;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.internal.LoggerNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,23 +55,23 @@ public final class StoreMaintenance {
 
     /** Runs a cycle. A log whose disk fails is failed, the others continue. */
     public int run(OpenLogs open, StoreMemory memory, long nowMs) {
-        final List<Log> all = open.all();
-        final List<Log> logs = changed.select(all, nowMs);
+        final List<OpenLog> all = open.all();
+        final List<OpenLog> logs = changed.select(all, nowMs);
         final boolean checksAll = logs.size() == all.size();
         final int closedSegmentsMax = Math.max(1, LogFileCheck.CLOSED_SEGMENTS_MAX / Math.max(1, all.size()));
         int work = 0;
         for (int i = 0; i < logs.size(); i++) {
-            final Log log = logs.get(i);
+            final OpenLog log = logs.get(i);
             try {
-                LogMaintenance.of(log).checkFiles(nowMs, closedSegmentsMax);
-                work += LogMaintenance.of(log).run(nowMs);
+                log.checkFiles(nowMs, closedSegmentsMax);
+                work += log.maintain(nowMs);
             } catch (final IOException | RuntimeException e) {
-                LogMaintenance.of(log).fail(e);
+                log.fail(e);
             } catch (final InternalError e) {
                 // The JVM may report a mapped memory fault late, so it may belong to the previous log.
-                LogMaintenance.of(log).fail(e);
+                log.fail(e);
                 if (i > 0) {
-                    LogMaintenance.of(logs.get(i - 1)).fail(e);
+                    logs.get(i - 1).fail(e);
                 }
             }
         }
@@ -111,7 +110,7 @@ public final class StoreMaintenance {
     private void warn(IOException cause, long nowMs) {
         if (nowMs >= nextWarningMs && !context.ownership().hasEnded()) {
             nextWarningMs = nowMs + WARNING_INTERVAL_MS;
-            System.getLogger(LogStore.class.getName())
+            System.getLogger(LoggerNames.STORE)
                     .log(
                             System.Logger.Level.WARNING,
                             "cannot write a checkpoint or delete old segments: directory=" + directory + ", cause="

@@ -1,10 +1,9 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
-import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreMemory;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.segment.MappingCache;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -23,7 +22,7 @@ public final class StoreMemory {
 
     private static final int ROLLS_AT_ONCE_MAX = 64;
 
-    private record Active(Log log, long indexBytes) {}
+    private record Active(OpenLog log, long indexBytes) {}
 
     private final MappingCache cache;
     private final long segmentBytesMax;
@@ -39,19 +38,19 @@ public final class StoreMemory {
     }
 
     /** Measures all open logs, and returns the number of work items. */
-    int run(List<Log> logs, long nowMs) {
+    int run(List<OpenLog> logs, long nowMs) {
         long indexBytes = 0;
         long closedSegments = 0;
         for (int i = 0; i < logs.size(); i++) {
-            final LogMaintenance log = LogMaintenance.of(logs.get(i));
-            indexBytes += log.activeIndexBytes();
-            closedSegments += log.closedSegmentCount();
+            final OpenLog log = logs.get(i);
+            indexBytes += log.view().active().indexBytes();
+            closedSegments += log.view().segmentCount() - 1;
         }
         segmentBytes = closedSegments * SEGMENT_BYTES;
         cache.enlargeSegments(segmentBytes > segmentBytesMax);
         if (segmentBytes > segmentBytesMax && !hasWarned) {
             hasWarned = true;
-            System.getLogger(LogStore.class.getName())
+            System.getLogger(LoggerNames.STORE)
                     .log(
                             System.Logger.Level.WARNING,
                             "too many segments for the memory limit, so new ones are larger than configured: directory="
@@ -62,10 +61,10 @@ public final class StoreMemory {
         return excess > 0 ? rollLargest(logs, excess, nowMs) : 0;
     }
 
-    private int rollLargest(List<Log> logs, long excessBytes, long nowMs) {
+    private int rollLargest(List<OpenLog> logs, long excessBytes, long nowMs) {
         final List<Active> largest = logs.stream()
                 .filter(log -> !log.isFailed())
-                .map(log -> new Active(log, LogMaintenance.of(log).activeIndexBytes()))
+                .map(log -> new Active(log, log.view().active().indexBytes()))
                 .filter(active -> active.indexBytes >= ROLLED_INDEX_BYTES_MIN)
                 .sorted(Comparator.comparingLong(Active::indexBytes).reversed())
                 .limit(ROLLS_AT_ONCE_MAX)
@@ -76,7 +75,7 @@ public final class StoreMemory {
             final Active active = largest.get(i);
             left -= active.indexBytes;
             // Otherwise its owner has probably been asked already.
-            if (!active.log.hasOwnerWork()) {
+            if (!active.log.active().hasRequests()) {
                 earlyRolls.incrementAndGet();
                 work += roll(active.log, nowMs);
             }
@@ -84,9 +83,9 @@ public final class StoreMemory {
         return work;
     }
 
-    private static int roll(Log log, long nowMs) {
+    private static int roll(OpenLog log, long nowMs) {
         try {
-            return LogMaintenance.of(log).rollIfDue(true, nowMs);
+            return log.rollIfDue(true, nowMs);
         } catch (final StorageException | IllegalStateException e) {
             // The log failed or was closed, which its next use reports.
             return 0;

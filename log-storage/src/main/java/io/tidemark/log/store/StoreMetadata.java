@@ -1,6 +1,5 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
@@ -10,6 +9,7 @@ import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.RecoveredMarker;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.StoreState;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.StoreClock;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
@@ -460,7 +460,7 @@ public final class StoreMetadata {
         closedSizes.remove(partition.toString());
     }
 
-    public synchronized void logOpened(Log log) {
+    public synchronized void logOpened(OpenLog log) {
         opened.add(log.partition());
         orphaned.remove(log.partition());
         closedInRun.remove(log.partition());
@@ -468,13 +468,13 @@ public final class StoreMetadata {
         offsets.updateRecoveryPoint(log);
     }
 
-    synchronized void logClosed(Log log) {
+    synchronized void logClosed(OpenLog log) {
         if (log.isFailed()) {
             isUnclean = true;
             closedInRun.put(log.partition(), LastStop.PROCESS_ENDED);
         } else {
             closedInRun.put(log.partition(), LastStop.CLEAN);
-            if (log.logStartOffset() < log.logEndOffset()) {
+            if (log.view().startOffset() < log.view().endOffset()) {
                 // A log whose records were all deleted has none to lose.
                 closedSizes.put(log.partition().toString(), log.sizeBytes());
             }

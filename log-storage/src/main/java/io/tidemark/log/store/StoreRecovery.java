@@ -1,24 +1,26 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
-import io.tidemark.log.LogStore;
 import io.tidemark.log.RecoveryListener;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.io.internal.LoggerNames;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Recovers several logs of a store at once: each is opened and closed again, so that it counts as cleanly closed
  * afterwards. Used once, by the thread that waits for it.
  */
 public final class StoreRecovery {
-    private final LogStore store;
-    private final BiFunction<TopicPartition, UUID, Log> opener;
+    private final Function<TopicPartition, Optional<UUID>> topicIds;
+    private final BiFunction<TopicPartition, UUID, OpenLog> opener;
     private final RecoveryListener listener;
     private final int total;
     private final CountDownLatch left;
@@ -26,8 +28,11 @@ public final class StoreRecovery {
     private int failed;
 
     public StoreRecovery(
-            LogStore store, BiFunction<TopicPartition, UUID, Log> opener, RecoveryListener listener, int total) {
-        this.store = store;
+            Function<TopicPartition, Optional<UUID>> topicIds,
+            BiFunction<TopicPartition, UUID, OpenLog> opener,
+            RecoveryListener listener,
+            int total) {
+        this.topicIds = topicIds;
         this.opener = opener;
         this.listener = listener;
         this.total = total;
@@ -41,7 +46,7 @@ public final class StoreRecovery {
                     recover(partition);
                 } catch (final RuntimeException | Error e) {
                     // The caller's executor might drop it in a future that is never read.
-                    System.getLogger(LogStore.class.getName())
+                    System.getLogger(LoggerNames.STORE)
                             .log(System.Logger.Level.ERROR, "recovery listener threw: log=" + partition, e);
                 } finally {
                     left.countDown();
@@ -73,9 +78,9 @@ public final class StoreRecovery {
     }
 
     private void recover(TopicPartition partition) {
-        final Log log;
+        final OpenLog log;
         try {
-            final UUID topicId = store.topicIdOf(partition)
+            final UUID topicId = topicIds.apply(partition)
                     .orElseThrow(() -> new StorageException("log directory has no topic id: log=" + partition
                             + "; its partition.metadata is missing, corrupt or of a later version:"
                             + " restore it; a standalone log gets a new one when it is opened"));
@@ -92,7 +97,7 @@ public final class StoreRecovery {
             return;
         }
         synchronized (this) {
-            listener.recovered(partition, log.recoveryReport(), log.logEndOffset(), ++done, total);
+            listener.recovered(partition, log.recoveryReport(), log.view().endOffset(), ++done, total);
         }
     }
 

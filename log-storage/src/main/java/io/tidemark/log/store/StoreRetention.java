@@ -1,15 +1,14 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.SizeLimit;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionDecision;
 import io.tidemark.log.retention.RetentionPolicy;
@@ -52,7 +51,7 @@ public final class StoreRetention {
     private long recountAtMs = Long.MIN_VALUE;
     private long nextWarningMs = Long.MIN_VALUE;
     /** Reused between checks to avoid allocation. */
-    private final List<Log> logs = new ArrayList<>();
+    private final List<OpenLog> logs = new ArrayList<>();
 
     private final LongArrayList truncations = new LongArrayList();
     private final List<LogFacts> facts = new ArrayList<>();
@@ -67,7 +66,7 @@ public final class StoreRetention {
         this.lastMs = nowMs - intervalMs;
     }
 
-    public int run(List<Log> open, List<Log> changed, long nowMs) throws IOException {
+    public int run(List<OpenLog> open, List<OpenLog> changed, long nowMs) throws IOException {
         final int work = scheduled.run(changed, nowMs);
         final boolean isCompacted = round.pollEnd(nowMs);
         isRejecting = pollRejection(nowMs);
@@ -94,11 +93,11 @@ public final class StoreRetention {
         }
     }
 
-    private void observeSizes(List<Log> changed) {
+    private void observeSizes(List<OpenLog> changed) {
         for (int i = 0; i < changed.size(); i++) {
-            final LogMaintenance log = LogMaintenance.of(changed.get(i));
-            grownBytes += log.pollGrowth();
-            isOutgrown |= log.isOversized();
+            final OpenLog log = changed.get(i);
+            grownBytes += log.retention().pollGrowth();
+            isOutgrown |= log.retention().isOversized();
         }
         isOutgrown |= grownBytes > bytesMax / GROWTH_PART;
     }
@@ -121,7 +120,7 @@ public final class StoreRetention {
         }
         long compactable = 0;
         for (int i = 0; i < logs.size(); i++) {
-            compactable += LogMaintenance.of(logs.get(i))
+            compactable += logs.get(i)
                     .cleaner()
                     .compactableBytes(facts.get(i), decisions.get(i).dropped(), nowMs);
         }
@@ -156,21 +155,21 @@ public final class StoreRetention {
     }
 
     private static void warn(String message) {
-        System.getLogger(LogStore.class.getName()).log(System.Logger.Level.WARNING, message);
+        System.getLogger(LoggerNames.STORE).log(System.Logger.Level.WARNING, message);
     }
 
-    private void decide(List<Log> open, long nowMs) {
+    private void decide(List<OpenLog> open, long nowMs) {
         for (int i = 0; i < open.size(); i++) {
-            final Log log = open.get(i);
+            final OpenLog log = open.get(i);
             if (log.isFailed()) {
                 // It is not counted either: no other log loses records for one that is broken.
                 continue;
             }
-            final LogMaintenance maintenance = LogMaintenance.of(log);
+
             logs.add(log);
-            truncations.addLong(maintenance.truncations());
-            facts.add(maintenance.facts(nowMs));
-            decisions.add(RetentionPolicy.decide(facts.get(facts.size() - 1), maintenance.retentionRules(), nowMs));
+            truncations.addLong(log.retention().truncations());
+            facts.add(log.retention().facts(nowMs));
+            decisions.add(RetentionPolicy.decide(facts.get(facts.size() - 1), log.retentionRules(), nowMs));
         }
     }
 
@@ -184,9 +183,9 @@ public final class StoreRetention {
         return isAnyDropped ? work + delete(capped) : work;
     }
 
-    private static int rollIfDue(Log log, RetentionDecision decision, long nowMs) {
+    private static int rollIfDue(OpenLog log, RetentionDecision decision, long nowMs) {
         try {
-            return LogMaintenance.of(log).rollIfDue(decision.rollsActive(), nowMs);
+            return log.rollIfDue(decision.rollsActive(), nowMs);
         } catch (final StorageException e) {
             // The log has failed, which its next use reports. Continue with the others.
             return 0;
@@ -197,7 +196,7 @@ public final class StoreRetention {
         final List<LogStartChange> changes = new ArrayList<>();
         for (int i = 0; i < logs.size(); i++) {
             if (capped.get(i).dropped() > 0) {
-                changes.add(LogMaintenance.of(logs.get(i)).startChange(newStart(i, capped), truncations.getLong(i)));
+                changes.add(logs.get(i).owners().segments().startChange(newStart(i, capped), truncations.getLong(i)));
             }
         }
         try {
@@ -209,9 +208,9 @@ public final class StoreRetention {
         int work = 0;
         for (int i = 0; i < logs.size(); i++) {
             if (capped.get(i).dropped() > 0) {
-                final LogMaintenance log = LogMaintenance.of(logs.get(i));
+                final OpenLog log = logs.get(i);
                 try {
-                    work += log.delete(newStart(i, capped), truncations.getLong(i));
+                    work += log.retention().delete(newStart(i, capped), truncations.getLong(i));
                 } catch (final IOException | RuntimeException e) {
                     if (!NoDescriptorException.explains(e)) {
                         log.fail(e);

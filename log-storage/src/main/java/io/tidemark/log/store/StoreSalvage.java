@@ -52,7 +52,7 @@ public final class StoreSalvage {
     }
 
     /** Repairs what would keep a store from opening, and logs it. Its logs are salvaged when they are opened. */
-    static void prepare(FileSystem fileSystem, Path directory) {
+    public static void prepare(FileSystem fileSystem, Path directory) {
         final StoreSalvage salvage = new StoreSalvage(WindowsFileSystem.adapt(fileSystem), directory, false);
         if (salvage.isDataDirectory(directory)) {
             salvage.run((checked, total) -> {}, false).problems().forEach(ClosedLog::warn);
@@ -153,7 +153,7 @@ public final class StoreSalvage {
                             new DeferredFileCleanup());
         }
         // Any other log takes the id that its application gives at the next open.
-        if (lacksId && !isDryRun && partition.equals(StandaloneLogRunner.STANDALONE) && fileSystem.isDirectory(path)) {
+        if (lacksId && !isDryRun && partition.equals(DirectoryLayout.STANDALONE) && fileSystem.isDirectory(path)) {
             layout.assignTopicId(path, fileSystem.newId());
         }
     }

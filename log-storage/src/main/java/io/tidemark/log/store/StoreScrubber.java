@@ -1,10 +1,9 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.core.ClosedSegments;
-import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.segment.SegmentScrubber;
 import java.io.IOException;
 import java.time.Duration;
@@ -62,7 +61,7 @@ public final class StoreScrubber {
     }
 
     /** Reads a piece, if it is time for one. Corruption is reported to the listener. */
-    public int run(List<Log> logs, long nowMs) {
+    public int run(List<OpenLog> logs, long nowMs) {
         if (intervalMs == 0) {
             return 0;
         }
@@ -99,12 +98,12 @@ public final class StoreScrubber {
         return 1;
     }
 
-    private void earn(List<Log> logs, long nowMs) {
+    private void earn(List<OpenLog> logs, long nowMs) {
         if (nowMs - measureAtMs >= 0) {
             measureAtMs = nowMs + Math.min(MEASURE_INTERVAL_MS, intervalMs / SHORTEST_PART);
             long closedBytes = 0;
             for (int i = 0; i < logs.size(); i++) {
-                closedBytes += LogMaintenance.of(logs.get(i)).closedSegments().sizeBytes();
+                closedBytes += logs.get(i).closedSegments().sizeBytes();
             }
             bytesPerMs = (double) closedBytes / intervalMs;
             if (!isPlaced && closedBytes > 0) {
@@ -121,10 +120,10 @@ public final class StoreScrubber {
      * Begins anywhere, not at the first segment: processes that are restarted more often than once in an interval would
      * never get to the last ones.
      */
-    private void place(List<Log> logs, long position) {
+    private void place(List<OpenLog> logs, long position) {
         long left = position;
         for (place = 0; place < logs.size(); place++) {
-            final ClosedSegments log = LogMaintenance.of(logs.get(place)).closedSegments();
+            final ClosedSegments log = logs.get(place).closedSegments();
             final long size = log.sizeBytes();
             if (left < size) {
                 partition = logs.get(place).partition();
@@ -136,7 +135,7 @@ public final class StoreScrubber {
     }
 
     /** The next closed segment of the same log or of one after it; null when there is none in all logs. */
-    private @Nullable Reading next(List<Log> logs) {
+    private @Nullable Reading next(List<OpenLog> logs) {
         if (piece.length == 0 && bytesPerMs > 0) {
             piece = new byte[SegmentScrubber.PIECE_BYTES];
         }
@@ -144,12 +143,12 @@ public final class StoreScrubber {
         final int most = logs.isEmpty() || bytesPerMs == 0 ? 0 : logs.size() + 1;
         for (int i = 0; i < most; i++) {
             place = place < logs.size() ? place : 0;
-            final Log log = logs.get(place);
+            final OpenLog log = logs.get(place);
             if (!log.partition().equals(partition)) {
                 partition = log.partition();
                 nextOffset = 0;
             }
-            final ClosedSegments closed = LogMaintenance.of(log).closedSegments();
+            final ClosedSegments closed = log.closedSegments();
             final SegmentScrubber scrubber = closed.scrub(nextOffset, piece);
             if (scrubber != null) {
                 nextOffset = scrubber.segment().baseOffset() + 1;

@@ -1,24 +1,16 @@
-package io.tidemark.log.store;
+package io.tidemark.log;
 
-import io.tidemark.log.JvmFlags;
-import io.tidemark.log.Log;
-import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogStore;
-import io.tidemark.log.LogStoreConfig;
-import io.tidemark.log.OnCorruption;
-import io.tidemark.log.StorageException;
-import io.tidemark.log.TopicPartition;
-import io.tidemark.log.core.Internals;
-import io.tidemark.log.core.LogMaintenance;
-import io.tidemark.log.core.LogRunner;
+import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.store.DirectoryLayout;
+import io.tidemark.log.store.StoreSalvage;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.log.thread.Workers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.agrona.concurrent.BackoffIdleStrategy;
@@ -34,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * memory. Anything else it throws fails the log, because a log that silently lost its maintenance would fill the disk
  * and recover slowly.
  */
-public final class StandaloneLogRunner implements LogRunner {
-    public static final TopicPartition STANDALONE = new TopicPartition("log", 0);
+final class StandaloneLogRunner {
     private static final long PARK_MIN_NS = 1_000_000;
     private static final long PARK_MAX_NS = 100_000_000;
 
@@ -46,7 +37,7 @@ public final class StandaloneLogRunner implements LogRunner {
 
     private final LogStore store;
     private final Log log;
-    private final LogMaintenance maintenance;
+    private final OpenLog maintenance;
     private final Runner runner = new Runner("tidemark-log-maintenance");
     private final Runnable cycle = this::cycle;
     private final Runnable failLog = this::failLog;
@@ -63,15 +54,15 @@ public final class StandaloneLogRunner implements LogRunner {
     private StandaloneLogRunner(LogStore store, Log log) {
         this.store = store;
         this.log = log;
-        maintenance = LogMaintenance.of(log);
+        maintenance = log.core();
     }
 
-    public static Log openStandalone(Path dir, LogConfig config, LogStoreConfig storeConfig, boolean isShared) {
+    static Log openStandalone(Path dir, LogConfig config, LogStoreConfig storeConfig, boolean isShared) {
         return openStandalone(openStore(dir, config, storeConfig), config, isShared);
     }
 
     /** Opens a log with one writer, and warns if its settings need maintenance that the caller does not run. */
-    public static Log openWithReminder(Path dir, LogConfig config) {
+    static Log openWithReminder(Path dir, LogConfig config) {
         return open(openStore(dir, config, LogStoreConfig.defaults()), config, false, (own, log) -> {
             if (needsMaintenance(log.config())) {
                 own.start(own.runner.newThread(() -> own.remind(dir)));
@@ -96,7 +87,7 @@ public final class StandaloneLogRunner implements LogRunner {
             LockSupport.parkNanos(PARK_MAX_NS);
         }
         if (!isMaintained) {
-            System.getLogger(Log.class.getName())
+            System.getLogger(LoggerNames.LOG)
                     .log(
                             System.Logger.Level.WARNING,
                             "Log.open(dir, config) runs no maintenance and maintain() has not been called, so flush,"
@@ -109,7 +100,7 @@ public final class StandaloneLogRunner implements LogRunner {
         Objects.requireNonNull(dir, "dir");
         Objects.requireNonNull(config, "config");
         Objects.requireNonNull(storeConfig, "storeConfig");
-        DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, STANDALONE);
+        DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, DirectoryLayout.STANDALONE);
         if (config.onCorruption() == OnCorruption.SALVAGE) {
             JvmFlags.require();
             StoreSalvage.prepare(new SystemFileSystem(), dir);
@@ -117,7 +108,7 @@ public final class StandaloneLogRunner implements LogRunner {
         return LogStore.open(dir, storeConfig);
     }
 
-    public static Log openStandalone(LogStore store, LogConfig config, boolean isShared) {
+    static Log openStandalone(LogStore store, LogConfig config, boolean isShared) {
         return open(store, config, isShared, (own, log) -> {
             if (isShared) {
                 own.startFlushes();
@@ -129,11 +120,9 @@ public final class StandaloneLogRunner implements LogRunner {
     private static Log open(
             LogStore store, LogConfig config, boolean isShared, BiConsumer<StandaloneLogRunner, Log> starter) {
         try {
-            final UUID id =
-                    store.topicIdOf(STANDALONE).orElseGet(() -> Internals.get().assignTopicId(store, STANDALONE));
-            final Log log = Internals.get().openLog(store, STANDALONE, id, config, isShared);
+            final Log log = store.openStandalone(config, isShared);
             final StandaloneLogRunner own = new StandaloneLogRunner(store, log);
-            Internals.get().setRunner(log, own);
+            log.own(own);
             starter.accept(own, log);
             return log;
         } catch (final RuntimeException | Error e) {
@@ -181,7 +170,7 @@ public final class StandaloneLogRunner implements LogRunner {
             maintenance.reportFailure();
         }
         if (failedCycles == FAILED_CYCLES_TO_WARN) {
-            System.getLogger(Log.class.getName())
+            System.getLogger(LoggerNames.LOG)
                     .log(
                             System.Logger.Level.WARNING,
                             "maintenance keeps running out of memory, so flushes and retention are delayed: log=" + log
@@ -197,14 +186,12 @@ public final class StandaloneLogRunner implements LogRunner {
         }
     }
 
-    @Override
-    public int maintain() {
+    int maintain() {
         isMaintained = true;
         return store.maintain();
     }
 
-    @Override
-    public void stop() {
+    void stop() {
         final Thread started = thread;
         if (started == null) {
             return;
@@ -218,8 +205,7 @@ public final class StandaloneLogRunner implements LogRunner {
         }
     }
 
-    @Override
-    public void closeStore() {
+    void closeStore() {
         store.close();
     }
 }
