@@ -1,13 +1,13 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.ProducerSnapshot;
-import io.tidemark.log.core.LogOwners;
-import io.tidemark.log.core.LogReader;
-import io.tidemark.log.core.LogSegments;
-import io.tidemark.log.core.LogStatus;
-import io.tidemark.log.core.SnapshotFiles;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.read.LogReader;
 import io.tidemark.log.segment.LogView;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.write.SnapshotFiles;
 import java.nio.ByteOrder;
 import java.util.function.Consumer;
 

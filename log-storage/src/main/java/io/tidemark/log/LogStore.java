@@ -2,8 +2,6 @@ package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.core.StoreClock;
-import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
@@ -14,6 +12,8 @@ import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.MappingCache;
+import io.tidemark.log.state.StoreClock;
+import io.tidemark.log.state.StoreContext;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.DryRunFileSystem;
 import io.tidemark.log.store.LogDirectories;

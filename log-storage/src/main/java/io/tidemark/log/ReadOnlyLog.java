@@ -1,9 +1,9 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.PositionsFile;
-import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;

@@ -1,13 +1,13 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.TruncationHistory;
-import io.tidemark.log.core.TailGuard;
-import io.tidemark.log.core.TailPosition;
-import io.tidemark.log.core.TransactionMarkers;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
+import io.tidemark.log.read.TailPosition;
+import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.segment.Segment;
+import io.tidemark.log.tail.TailGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -2,7 +2,7 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.log.core.SingleRecordEncoder;
+import io.tidemark.log.write.SingleRecordEncoder;
 import java.util.Arrays;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;

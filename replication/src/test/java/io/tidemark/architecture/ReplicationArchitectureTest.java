@@ -223,7 +223,12 @@ class ReplicationArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage(
                     "io.tidemark.log.checkpoint..",
+                    "io.tidemark.log.clean..",
                     "io.tidemark.log.core..",
+                    "io.tidemark.log.read..",
+                    "io.tidemark.log.state..",
+                    "io.tidemark.log.tail..",
+                    "io.tidemark.log.write..",
                     "io.tidemark.log.store..",
                     "io.tidemark.log.segment..",
                     "io.tidemark.log.format..",

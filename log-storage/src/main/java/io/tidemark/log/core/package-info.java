@@ -1,5 +1,5 @@
 /**
- * Implements a single {@code Log}: append, read, flush, truncation and retention, all sharing one {@code LogState}.
+ * Composes, maintains and closes one log. {@code Log} and the store both delegate to its one class.
  *
  * <p>Internal: not part of the API.
  */

@@ -1,7 +1,7 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.core.MaintenanceFlag;
 import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.state.MaintenanceFlag;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.core.LogCleaner;
+import io.tidemark.log.clean.LogCleaner;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.retention.LogFacts;
 import java.util.ArrayDeque;

@@ -1,9 +1,9 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.core.LogStartChange;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.state.LogStartChange;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.core.CompactionPass;
-import io.tidemark.log.core.LogCleaner;
+import io.tidemark.log.clean.CompactionPass;
+import io.tidemark.log.clean.LogCleaner;
 import io.tidemark.log.core.OpenLog;
 import java.io.IOException;
 import java.util.List;

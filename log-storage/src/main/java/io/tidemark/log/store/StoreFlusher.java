@@ -1,8 +1,8 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.LogConfig;
-import io.tidemark.log.core.BackgroundFlush;
 import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.write.BackgroundFlush;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

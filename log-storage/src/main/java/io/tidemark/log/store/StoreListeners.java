@@ -2,11 +2,11 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.core.LogStartChange;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.core.SizeLimit;
-import io.tidemark.log.core.StoreCallbacks;
 import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.state.LogStartChange;
+import io.tidemark.log.state.SizeLimit;
+import io.tidemark.log.state.StoreCallbacks;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

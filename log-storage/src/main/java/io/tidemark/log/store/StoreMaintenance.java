@@ -2,11 +2,11 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.core.LogFileCheck;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.state.StoreContext;
+import io.tidemark.log.write.LogFileCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

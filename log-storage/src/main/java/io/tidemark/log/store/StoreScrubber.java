@@ -2,7 +2,7 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.core.ClosedSegments;
+import io.tidemark.log.clean.ClosedSegments;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.segment.SegmentScrubber;
 import java.io.IOException;

@@ -1,0 +1,299 @@
+package io.tidemark.log.clean;
+
+import io.tidemark.log.DiskFullException;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.compaction.CompactionPolicy;
+import io.tidemark.log.compaction.KeyMap;
+import io.tidemark.log.compaction.RecordFilter;
+import io.tidemark.log.io.FileInUseException;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.read.LogReader;
+import io.tidemark.log.read.TransactionMarkers;
+import io.tidemark.log.retention.LogFacts;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.state.CleanerProgress;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.log.write.GuardedWrites;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the compaction passes of one log. Maintenance thread only, unless stated otherwise. */
+public final class LogCleaner {
+    private static final long RETRY_MS = 30_000;
+    private static final long MEMORY_RETRY_MS = 1_000;
+
+    private final LogOwners owners;
+    private final GuardedWrites writes;
+    private final TransactionMarkers transactions;
+    private final LogReader reader;
+    private final CompactionPass.Services services;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final CleanerProgress progress;
+    private final LogRetention retention;
+    private final SkippedSegments skipped;
+    private long retryAtMs = Long.MIN_VALUE;
+    private long shortageEndsMs = Long.MIN_VALUE;
+    /** The store's size limit asks for compaction up to this offset, regardless of the dirty ratio. */
+    private long wantedBelow;
+
+    private @Nullable OpenTransaction openTransaction;
+    /** Guarded by the flush lock. */
+    private boolean hasCheckpoint;
+
+    /** Where a pass stopped. It holds until the log is truncated or a marker arrives. */
+    private record OpenTransaction(long offset, long truncations, long markersAppended) {}
+
+    public LogCleaner(
+            LogOwners owners,
+            LogReader reader,
+            GuardedWrites writes,
+            LogRetention retention,
+            ClosedSegments closedSegments,
+            SegmentSwap swap) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        progress = owners.progress();
+        this.owners = owners;
+        this.reader = reader;
+        this.writes = writes;
+        transactions = reader.transactions();
+
+        this.retention = retention;
+        skipped = new SkippedSegments(owners, closedSegments);
+        services = new CompactionPass.Services(retention, skipped, swap);
+    }
+
+    /** Whether background compaction applies to the log now. */
+    public boolean isEnabled(long nowMs) {
+        return settings.config().cleanupPolicy().compacts() && nowMs >= retryAtMs;
+    }
+
+    /**
+     * Requests compaction of all eligible records, and returns whether there are any. Rolls the active segment if
+     * it is among them, or larger than {@code activeBytesMax}.
+     */
+    public boolean force(LogFacts facts, long activeBytesMax, long nowMs) {
+        if (!isEnabled(nowMs)) {
+            return false;
+        }
+        final int active = facts.segmentCount() - 1;
+        final int count = compactableSegments(facts, nowMs);
+        wantedBelow = count > active ? facts.endOffset() : facts.baseOffset(count);
+        if (facts.sizeBytes(active) > (count > active ? 0 : activeBytesMax)) {
+            try {
+                writes.roll();
+            } catch (final StorageException e) {
+                // The log has failed, which its next use reports.
+            }
+        }
+        return isForced(nowMs);
+    }
+
+    /** Whether the compaction that {@link #force} asked for is incomplete and can continue. */
+    public boolean isForced(long nowMs) {
+        return isEnabled(nowMs)
+                && status.isUsable()
+                && !isAtOpenTransaction()
+                && reachedOffset() < Math.min(wantedBelow, segments.view().endOffset());
+    }
+
+    /** Returns the size of the segments that a forced compaction would compact for the first time. */
+    public long compactableBytes(LogFacts facts, int firstSegment, long nowMs) {
+        long bytes = 0;
+        for (int i = isEnabled(nowMs) ? compactableSegments(facts, nowMs) - 1 : -1; i >= firstSegment; i--) {
+            bytes += isDirty(facts, i) ? facts.sizeBytes(i) : 0;
+        }
+        return bytes;
+    }
+
+    /** Counts the oldest segments, including the active one, that no lag or transaction keeps from compaction. */
+    private int compactableSegments(LogFacts facts, long nowMs) {
+        final long lagMs = settings.config().compactionLagMin().toMillis();
+        final boolean isStopped = isAtOpenTransaction();
+        int count = 0;
+        while (count < facts.segmentCount()
+                && (!isDirty(facts, count) || (!isStopped && nowMs - facts.storedAtMs(count) >= lagMs))) {
+            count++;
+        }
+        return count;
+    }
+
+    /** The cleaned offset, or a higher one if corrupt segments were skipped. */
+    private long reachedOffset() {
+        return Math.max(progress.cleanedOffset(), skipped.reachedOffset());
+    }
+
+    private boolean isDirty(LogFacts facts, int segment) {
+        return (segment + 1 < facts.segmentCount() ? facts.baseOffset(segment + 1) : facts.endOffset())
+                > reachedOffset();
+    }
+
+    private boolean isAtOpenTransaction() {
+        final OpenTransaction open = openTransaction;
+        return open != null
+                && open.offset == reachedOffset()
+                && open.truncations == segments.truncations()
+                && open.markersAppended == transactions.markersAppended();
+    }
+
+    private void stopAt(OpenTransaction open) {
+        if (openTransaction == null || openTransaction.offset != open.offset) {
+            System.getLogger(LoggerNames.LOG)
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "compaction stops at an open Kafka transaction: log=" + context.partition() + ", offset="
+                                    + open.offset + "; the log keeps growing: end the transaction in Kafka and copy the"
+                                    + " log again, or delete the records up to the transaction's last");
+        }
+        openTransaction = open;
+    }
+
+    /** Returns the pass that is due, or null. The dirty ratio is ignored until {@code forcedBelow} is cleaned. */
+    public @Nullable CompactionPass begin(long memoryBytes, long forcedBelow) throws IOException {
+        synchronized (status.flushLock()) {
+            if (!status.isUsable() || !settings.config().cleanupPolicy().compacts() || isAtOpenTransaction()) {
+                return null;
+            }
+            createCheckpoint();
+            progress.storeRemovedBelow(progress.removedBelow());
+            skipped.refresh();
+            final long tombstoneLimit = progress.tombstoneLimit();
+            storeTombstoneLimit(tombstoneLimit);
+            final long nowMs = context.storeClock().nowMs();
+            final LogView view = segments.view();
+            final CompactionPolicy.Plan plan = CompactionPolicy.plan(
+                    retention.facts(nowMs),
+                    settings.config(),
+                    skipped.progress(),
+                    new CompactionPolicy.Limits(stableOffset(view), Math.min(tombstoneLimit, skipped.first())),
+                    reachedOffset() < Math.max(forcedBelow, wantedBelow),
+                    nowMs);
+            if (plan == null) {
+                return null;
+            }
+            final RecordFilter filter = new RecordFilter(
+                    plan,
+                    view.startOffset(),
+                    new KeyMap(memoryBytes, context.storeClock().nanoClock().nanoTime()),
+                    batch -> transactions.outcome(reader::scan, view.generation(), batch));
+            final long truncations = segments.truncations();
+            final long markers = transactions.markersAppended();
+            return new CompactionPass(
+                    owners,
+                    services,
+                    filter,
+                    plan.tombstonesBelow(),
+                    offset -> stopAt(new OpenTransaction(offset, truncations, markers)));
+        }
+    }
+
+    /** Precedes the removal of tombstones, so that a restarted leader still detects a replica that missed them. */
+    private void storeTombstoneLimit(long limit) throws IOException {
+        final CleanerCheckpoint checkpoint = progress.checkpoint();
+        final long reached = Math.min(limit, checkpoint.cleanedOffset());
+        if (limit != Long.MAX_VALUE && reached > checkpoint.tombstoneLimit()) {
+            progress.store(checkpoint.withTombstoneLimit(reached));
+        }
+    }
+
+    /** A record may supersede another only once it is committed and flushed, and its file is final. */
+    private long stableOffset(LogView view) {
+        int count = 0;
+        while (count < view.segmentCount() - 1
+                && view.segment(count).isSealed()
+                && !context.cleanup().isPending(view.segment(count).path())) {
+            count++;
+        }
+        return Math.min(
+                view.segment(count).baseOffset(),
+                Math.min(flushPoint.flushedOffset(), context.retentionLimit().getAsLong()));
+    }
+
+    /**
+     * The file also tells offline tools to expect gaps, which a follower has before its first pass. Any thread, under
+     * the flush lock.
+     */
+    public void createCheckpoint() throws IOException {
+        if (!hasCheckpoint && settings.config().cleanupPolicy().compacts()) {
+            try {
+                if (progress.checkpoint().cleanedOffset() == 0) {
+                    progress.store(progress.checkpoint());
+                }
+                hasCheckpoint = true;
+            } catch (final NoSpaceException | NoDescriptorException e) {
+                // Retried by the next call.
+            }
+        }
+    }
+
+    /** Compacts the sealed segments below an offset, as far as the limits allow. */
+    public void compactTo(long endOffset, long memoryBytes) {
+        try {
+            do {
+                final CompactionPass pass = begin(memoryBytes, endOffset);
+                if (pass == null) {
+                    break;
+                }
+                runToEnd(pass);
+            } while (reachedOffset() < endOffset);
+        } catch (final FileInUseException e) {
+            throw context.noDescriptor("log was not compacted", e);
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            throw new DiskFullException(problem(e) + "; free some space or file descriptors and try again", e);
+        } catch (final IOException | InternalError e) {
+            throw new StorageException(problem(e) + "; check the disk", e);
+        }
+        status.requireWritable();
+    }
+
+    private static void runToEnd(CompactionPass pass) throws IOException {
+        try {
+            boolean isRunning = true;
+            while (isRunning) {
+                isRunning = pass.step();
+            }
+        } finally {
+            pass.release(true);
+        }
+    }
+
+    /** Reports the failure of a background pass and delays the next. */
+    public void retryLater(Throwable cause, long nowMs) {
+        if (Runner.isOutOfMemory(cause) && (nowMs >= shortageEndsMs || !Headroom.hasHeap())) {
+            // Only a repeated failure in a heap that has room shows that the pass itself is too large.
+            shortageEndsMs = nowMs + 2 * RETRY_MS;
+            retryAtMs = nowMs + MEMORY_RETRY_MS;
+            return;
+        }
+        retryAtMs = nowMs + RETRY_MS;
+        // Initializing a logger opens files.
+        if (status.isUsable() && !NoDescriptorException.explains(cause)) {
+            System.getLogger(LoggerNames.LOG)
+                    .log(
+                            System.Logger.Level.WARNING,
+                            problem(cause) + "; the log keeps growing until a retry succeeds");
+        }
+    }
+
+    private String problem(Throwable cause) {
+        return "compaction failed: log=" + context.partition() + ", directory="
+                + context.files().directory() + ", cause=" + cause;
+    }
+}

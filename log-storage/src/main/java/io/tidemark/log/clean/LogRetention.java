@@ -1,0 +1,394 @@
+package io.tidemark.log.clean;
+
+import static java.nio.ByteOrder.BIG_ENDIAN;
+
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.retention.LogFacts;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStartChange;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.state.SizeLimit;
+import io.tidemark.log.state.StoreClock;
+import io.tidemark.log.write.LogFlusher;
+import io.tidemark.log.write.SegmentRemoval;
+import io.tidemark.log.write.SnapshotFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.agrona.collections.Long2LongHashMap;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks segment ages and deletes the oldest segments. Age counts from this node's last append, as observed or, for an
+ * earlier run, from the file's modification time. Uncertain times are rounded up. All times use {@link StoreClock}.
+ *
+ * <p>The maintenance thread tracks ages. Any thread may delete, under the flush lock.
+ */
+public final class LogRetention {
+    private static final long UNKNOWN = Long.MIN_VALUE;
+
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final LogFlusher flusher;
+    private final SegmentRemoval removal;
+    private final SnapshotFiles snapshots;
+    private final Long2LongHashMap storedAtMs = new Long2LongHashMap(UNKNOWN);
+    private final LogFacts facts = new LogFacts();
+    private final AtomicReference<@Nullable LogStartChange> scheduled = new AtomicReference<>();
+    /** Base offset of the oldest segment at the last check. */
+    private long knownFrom;
+
+    private long generation;
+    private long activeBase;
+    private long seenEnd;
+    private long changedMs = UNKNOWN;
+    private long bornMs = UNKNOWN;
+    private long inheritedEnd;
+    private long seenBytes;
+    /** Whether the map ran out of memory while it grew. It would then never grow again. */
+    private boolean isMapOverfull;
+
+    public LogRetention(LogOwners owners, LogFlusher flusher, SegmentRemoval removal, SnapshotFiles snapshots) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+
+        this.flusher = flusher;
+        this.removal = removal;
+        this.snapshots = snapshots;
+        final LogView view = segments.view();
+        generation = view.generation();
+        activeBase = view.active().baseOffset();
+        seenEnd = view.endOffset();
+        inheritedEnd = seenEnd;
+        seenBytes = view.sizeBytes();
+    }
+
+    /** Records what changed since the last check. */
+    public void observe(long nowMs) {
+        final long end = segments.view().endOffset();
+        final LogView view = segments.view();
+        final long base = view.active().baseOffset();
+        if (view.generation() != generation) {
+            // After a truncation a base offset may identify a different segment.
+            generation = view.generation();
+            storedAtMs.clear();
+            inheritedEnd = Math.min(inheritedEnd, base);
+            begin(base, end, nowMs);
+        } else if (base != activeBase) {
+            if (base != seenEnd) {
+                setStoredAt(activeBase, nowMs);
+            } else if (changedMs != UNKNOWN) {
+                // No append since the last check, and a roll does not reset the age.
+                setStoredAt(activeBase, changedMs);
+            }
+            begin(base, end, nowMs);
+        } else if (end != seenEnd) {
+            if (seenEnd <= base) {
+                bornMs = nowMs;
+            }
+            seenEnd = end;
+            changedMs = nowMs;
+        }
+    }
+
+    /** Time of the last observed append, or {@code Long.MIN_VALUE} if there was none since opening. */
+    public long changedMs() {
+        return changedMs;
+    }
+
+    /** Also true for an append that maintenance has not observed yet. */
+    public boolean isWrittenSince(long timeMs) {
+        return changedMs > timeMs || segments.view().endOffset() != seenEnd;
+    }
+
+    /**
+     * Returns the truncation count, to be read before a retention decision. Waits for a truncation in progress, which
+     * is already counted but not yet reflected in the view.
+     */
+    public long truncations() {
+        synchronized (status.flushLock()) {
+            return segments.truncations();
+        }
+    }
+
+    /** Returns whether {@code retentionBytes} allows the oldest segment to be deleted. Takes constant time. */
+    public boolean isOversized() {
+        final LogView view = segments.view();
+        return view.segmentCount() > 1
+                && view.sizeBytes() - view.segment(0).size()
+                        >= settings.retentionRules().bytesMax()
+                && settings.config().cleanupPolicy().deletes()
+                && !status.isFailed()
+                && view.segment(1).baseOffset() <= context.retentionLimit().getAsLong();
+    }
+
+    /** Returns by how many bytes the log has grown since the last call, or 0 if it has shrunk. */
+    public long pollGrowth() {
+        final long before = seenBytes;
+        seenBytes = segments.view().sizeBytes();
+        return Math.max(0, seenBytes - before);
+    }
+
+    private void begin(long base, long end, long nowMs) {
+        activeBase = base;
+        seenEnd = end;
+        changedMs = nowMs;
+        bornMs = nowMs;
+    }
+
+    /**
+     * Returns the log as the policy wants to see it.
+     *
+     * @return facts, valid until this is called again
+     */
+    public LogFacts facts(long nowMs) {
+        observe(nowMs);
+        final long limit = context.retentionLimit().getAsLong();
+        final long end = segments.view().endOffset();
+        final LogView view = segments.view();
+        // Without the delete policy, not even the store's size limit may advance the log start.
+        final boolean deletes = settings.config().cleanupPolicy().deletes();
+        facts.begin(view.startOffset(), end, deletes ? limit : Math.min(limit, view.startOffset()));
+        if (!deletes) {
+            facts.markUndeletable();
+        } else if (SizeLimit.isUnlimited(settings.config(), settings.retentionRules())) {
+            facts.markUnlimited(context.partition().topic());
+        }
+        for (int i = 0; i < view.segmentCount(); i++) {
+            final Segment segment = view.segment(i);
+            facts.add(segment.baseOffset(), segment.size(), storedAt(segment, nowMs));
+        }
+        forgetBelow(view.segment(0).baseOffset());
+        return facts;
+    }
+
+    private long storedAt(Segment segment, long nowMs) {
+        final long base = segment.baseOffset();
+        if (base == activeBase) {
+            if (changedMs == UNKNOWN) {
+                changedMs = fileTime(segment, nowMs);
+            }
+            return changedMs;
+        }
+        long at = storedAtMs.get(base);
+        if (at == UNKNOWN) {
+            at = base < inheritedEnd ? fileTime(segment, nowMs) : nowMs;
+            setStoredAt(base, at);
+        }
+        return at;
+    }
+
+    /** Gives the segment that replaces these the age of the newest. */
+    void merged(List<Segment> sources) {
+        long newestMs = UNKNOWN;
+        for (final Segment source : sources) {
+            newestMs = Math.max(newestMs, storedAtMs.remove(source.baseOffset()));
+        }
+        if (newestMs != UNKNOWN) {
+            setStoredAt(sources.get(0).baseOffset(), newestMs);
+        }
+    }
+
+    private void setStoredAt(long baseOffset, long timeMs) {
+        if (isMapOverfull) {
+            storedAtMs.compact();
+        }
+        isMapOverfull = true;
+        storedAtMs.put(baseOffset, timeMs);
+        isMapOverfull = false;
+    }
+
+    private long fileTime(Segment segment, long nowMs) {
+        try {
+            final long changedAt = context.files().fileSystem().lastModifiedMs(segment.path());
+            return Math.min(nowMs, context.storeClock().timeOf(changedAt));
+        } catch (final IOException e) {
+            // Treat an unknown age as new. Reads report a missing file.
+            return nowMs;
+        }
+    }
+
+    private void forgetBelow(long offset) {
+        if (offset != knownFrom) {
+            knownFrom = offset;
+            storedAtMs.keySet().removeIfLong(base -> base < offset);
+        }
+    }
+
+    /**
+     * Whether the active segment is non-empty and old enough to roll. After a restart this uses the client's timestamp
+     * in the first batch; a wrong one mistimes one roll but deletes nothing.
+     */
+    public boolean isActiveDue(long nowMs) {
+        final Segment active = segments.view().active();
+        if (active.size() == 0 || active.baseOffset() != activeBase) {
+            return false;
+        }
+        if (bornMs == UNKNOWN) {
+            bornMs = firstTimestamp(active, nowMs);
+        }
+        final LogConfig config = settings.config();
+        return nowMs - bornMs >= config.segmentAge().toMillis()
+                || (config.cleanupPolicy().compacts()
+                        && nowMs - bornMs >= config.compactionLagMax().toMillis());
+    }
+
+    private long firstTimestamp(Segment segment, long nowMs) {
+        final byte[] header = new byte[BatchDescriptor.HEADER_LENGTH];
+        try (FileHandle file = context.files().fileSystem().open(segment.path(), OpenMode.READ)) {
+            if (file.read(ByteBuffer.wrap(header), 0) < header.length) {
+                return nowMs;
+            }
+        } catch (final IOException e) {
+            return nowMs;
+        }
+        final long timestamp = new UnsafeBuffer(header).getLong(BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
+        return timestamp < 0 ? nowMs : Math.min(nowMs, context.storeClock().timeOf(timestamp));
+    }
+
+    /**
+     * Deletes the selected segments, unless the log was truncated or closed meanwhile. The new start was recorded
+     * durably, or is where a segment begins.
+     */
+    public int delete(long startOffset, long truncations) throws IOException {
+        synchronized (status.flushLock()) {
+            if (!status.isUsable() || segments.truncations() != truncations) {
+                return 0;
+            }
+            // Records may have been deleted by hand meanwhile, so the segments are counted again.
+            final LogView view = segments.view();
+            final long start = Math.max(view.startOffset(), startOffset);
+            final int dropped = view.floor(start);
+            drop(dropped, start);
+            return dropped;
+        }
+    }
+
+    public long deleteBefore(long offset) {
+        synchronized (status.flushLock()) {
+            status.requireWritable();
+            final LogView view = segments.view();
+            if (offset <= view.startOffset()) {
+                return view.startOffset();
+            }
+            final long limit = Math.min(context.retentionLimit().getAsLong(), view.endOffset());
+            if (offset > limit) {
+                throw new OffsetOutOfRangeException(context.partition().toString(), offset, view.startOffset(), limit);
+            }
+            try {
+                // The records up to the new start must be as durable as the checkpoint that refers to them.
+                flusher.forceUpTo(offset);
+                checkpointStart(offset);
+                drop(segments.view().floor(offset), offset);
+                deleteFilesIfStandalone();
+                return offset;
+            } catch (final NoDescriptorException e) {
+                throw context.noDescriptor("records cannot be deleted", e);
+
+            } catch (final IOException e) {
+                throw status.fail("records cannot be deleted", e);
+            }
+        }
+    }
+
+    /** Requests a higher log start, keeping the highest request. Thread-safe. */
+    public void schedule(long offset) {
+        final LogStartChange change = segments.startChange(offset, segments.truncations());
+        final LogView view = segments.view();
+        if (offset > view.endOffset()) {
+            throw new OffsetOutOfRangeException(
+                    context.partition().toString(), offset, view.startOffset(), view.endOffset());
+        }
+        scheduled.updateAndGet(
+                known -> known != null && known.isCurrent() && known.startOffset() >= offset ? known : change);
+        status.changed().set();
+    }
+
+    public boolean hasScheduled() {
+        return scheduled.get() != null;
+    }
+
+    /** Returns the scheduled log start if it can be applied now, after flushing the records below it. */
+    @Nullable
+    public LogStartChange prepareScheduled() throws IOException {
+        final LogStartChange change = scheduled.get();
+        if (change == null) {
+            return null;
+        }
+        synchronized (status.flushLock()) {
+            final long offset = change.startOffset();
+            final boolean isInRange = offset > segments.view().startOffset()
+                    && offset <= segments.view().endOffset();
+            if (!status.isUsable() || !change.isCurrent() || !isInRange) {
+                scheduled.compareAndSet(change, null);
+                return null;
+            }
+            if (offset > context.retentionLimit().getAsLong()) {
+                return null;
+            }
+            flusher.forceUpTo(offset);
+            return change;
+        }
+    }
+
+    /** A standalone log may have no maintenance to do that. */
+    private void deleteFilesIfStandalone() throws IOException {
+        if (context.isStandalone()) {
+            context.cleanup().run(context.files().directory());
+        }
+    }
+
+    /**
+     * Records a start before anything is deleted for it, so that a full disk changes nothing. A standalone log whose
+     * reserve is used up deletes whole segments first, as retention does.
+     */
+    private void checkpointStart(long offset) throws IOException {
+        try {
+            context.callbacks().raiseLogStarts(List.of(segments.startChange(offset, segments.truncations())));
+        } catch (final NoSpaceException e) {
+            final LogView view = segments.view();
+            final int dropped = view.floor(offset);
+            if (!context.isStandalone() || dropped == 0) {
+                throw context.diskFull("records cannot be deleted", e);
+            }
+            drop(dropped, view.segment(dropped).baseOffset());
+            deleteFilesIfStandalone();
+            checkpointStart(offset);
+        }
+    }
+
+    /** Deletes the oldest segments. The caller holds the flush lock. */
+    private void drop(int dropped, long startOffset) throws IOException {
+        flushPoint.bounds().raiseDurably(LowerBounds.Bound.LOG_START, startOffset);
+        removal.retireExpired();
+        removal.expire(segments.advanceStart(dropped, startOffset), dropped);
+        context.callbacks().sizeLimit().invalidate();
+        try {
+            removal.removeExpired();
+        } catch (final NoDescriptorException e) {
+            // Maintenance removes the remaining files.
+        }
+        snapshots.startAt(startOffset);
+    }
+}

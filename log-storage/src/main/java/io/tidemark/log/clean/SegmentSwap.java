@@ -1,0 +1,99 @@
+package io.tidemark.log.clean;
+
+import io.tidemark.log.checkpoint.ProducerSnapshot;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.recovery.MergeMarker;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.write.SegmentRemoval;
+import io.tidemark.log.write.SnapshotFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Replaces consecutive closed segments with their compacted copy. Renaming the copy over the first is the commit point;
+ * see {@link MergeMarker}. Leases keep the old files mapped. Requires the flush lock.
+ */
+public final class SegmentSwap {
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final SegmentDirectory logDir;
+    private final SegmentRemoval removal;
+    private final SnapshotFiles snapshots;
+
+    public SegmentSwap(LogOwners owners, SegmentRemoval removal, SnapshotFiles snapshots) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+
+        logDir = context.files();
+        this.removal = removal;
+        this.snapshots = snapshots;
+    }
+
+    /** The caller retires the sources. An error that leaves the state of the directory unknown fails the log. */
+    void run(List<Segment> sources, long endOffset, Path copy, Segment cleaned) throws IOException {
+        final MergeMarker marker = new MergeMarker(cleaned.baseOffset(), endOffset);
+        removal.removeExpired();
+        final ProducerSnapshot snapshot = snapshots.takeForRewrite(cleaned.baseOffset(), endOffset);
+        final List<Long> replaced =
+                sources.stream().skip(1).map(Segment::baseOffset).toList();
+        boolean isRenamed = false;
+        try {
+            // From here on, readers of the sources open and write no files.
+            sources.forEach(Segment::hold);
+            for (final String suffix :
+                    List.of(SegmentFileName.SUMMARY, SegmentFileName.INDEX, SegmentFileName.TIME_INDEX)) {
+                logDir.fileSystem().delete(logDir.path(cleaned.baseOffset(), suffix));
+            }
+            if (sources.size() > 1) {
+                removal.completeLater(marker, List.of());
+                marker.write(logDir);
+            } else {
+                logDir.fileSystem().syncDirectory(logDir.directory());
+            }
+            sources.get(0).suspendReads();
+            logDir.fileSystem().rename(copy, cleaned.path());
+            isRenamed = true;
+            removal.completeLater(marker, replaced);
+            segments.replaceSegments(sources.size(), cleaned);
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            throw e;
+        } catch (final IOException e) {
+            throw status.fail("compacted segment cannot be installed", e);
+        } catch (final RuntimeException | Error e) {
+            status.abort(e);
+            throw e;
+        } finally {
+            if (!isRenamed) {
+                sources.forEach(Segment::cancelHold);
+            }
+        }
+        sources.forEach(Segment::endReads);
+        try {
+            removal.removeExpired();
+        } catch (final NoDescriptorException e) {
+            // Maintenance completes the removal, and indexes are rebuilt on demand.
+            return;
+        } catch (final IOException e) {
+            throw status.fail("compacted segments cannot be removed", e);
+        }
+        cleaned.seal();
+        if (snapshot != null) {
+            snapshots.writeWithNewProof(snapshot);
+        }
+    }
+
+    /** Removes what earlier swaps and retention have left. */
+    void finishRemovals() throws IOException {
+        removal.removeExpired();
+    }
+}

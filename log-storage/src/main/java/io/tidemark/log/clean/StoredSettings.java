@@ -1,0 +1,293 @@
+package io.tidemark.log.clean;
+
+import io.tidemark.log.CleanupPolicy;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
+import io.tidemark.log.checkpoint.ReplicaMetadataFile;
+import io.tidemark.log.checkpoint.SettingsFile;
+import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.checkpoint.StoreFiles;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.read.LogReader;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStatus;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the settings that decide what a log deletes in its {@link SettingsFile}, and combines them with those that the
+ * application sets. Thread-safe; the flush lock guards the fields.
+ */
+public final class StoredSettings {
+    private static final long SCAN_OFFSETS = 10_000;
+    private static final String KAFKA_CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
+    /** Kafka's cleaner sets this attribute in a batch whose tombstones it will remove. */
+    private static final int DELETE_HORIZON_MASK = 0x40;
+
+    private static final long RETRY_MS = 1_000;
+    /** Replaces a corrupt file. The policy is left out, because it is unknown. */
+    private static final Map<String, String> KEEP_ALL = withoutPolicy(LogConfig.builder()
+            .retentionAge(LogConfig.FOREVER)
+            .tombstoneRetention(LogConfig.FOREVER)
+            .build());
+
+    private final LogReader reader;
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    /** Null for a replica, whose settings are not stored. Has no policy while that is unknown. */
+    private @Nullable Map<String, String> values;
+
+    private boolean isUnwritten;
+    private long generation;
+    private volatile long retryAtMs = Long.MAX_VALUE;
+
+    public StoredSettings(LogOwners owners, LogReader reader) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        this.reader = reader;
+    }
+
+    private static Map<String, String> withoutPolicy(LogConfig config) {
+        final Map<String, String> texts = SettingsFile.valuesOf(config);
+        texts.remove(SettingsFile.POLICY);
+        return texts;
+    }
+
+    /**
+     * Applies the stored settings, before maintenance can see the log.
+     *
+     * @param mayDefer whether a new log may store its defaults when it closes, so that creating it needs no fsync
+     */
+    public void open(boolean mayDefer) throws IOException {
+        synchronized (status.flushLock()) {
+            final LogConfig given = settings.config();
+            generation = flushPoint.bounds().get(Bound.SETTINGS_GENERATION);
+            final boolean hasFile = generation > 0 || has(SettingsFile.FILE_NAME);
+            final Map<String, String> stored = readCurrent();
+            final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
+            final Map<String, String> next = merged(base, given);
+            apply(given, next);
+            if (!next.containsKey(SettingsFile.POLICY)) {
+                warn(
+                        "the cleanup policy of the log is unknown, so nothing is deleted or compacted",
+                        "; open it once with LogConfig.Builder.cleanupPolicy");
+            }
+            if (stored != null) {
+                reportChanges(stored, next);
+            }
+            // A corrupt file and a broker's directory stay as they are until the application sets something.
+            final boolean isNothingSet = given.explicitSettings().isEmpty();
+            isUnwritten = !next.equals(stored)
+                    && !(isNothingSet && (hasFile || has(ReplicaMetadataFile.FILE_NAME) || isInBrokerDirectory()));
+            if (!(mayDefer && isNothingSet && segments.view().endOffset() == 0)) {
+                writeOrRetry();
+            }
+        }
+    }
+
+    /** Returns null if the file is missing, corrupt or an older copy. */
+    private @Nullable Map<String, String> readCurrent() throws IOException {
+        final Map<String, String> stored = SettingsFile.read(context.files().fileSystem(), directory());
+        final long found = stored == null ? 0 : SettingsFile.takeGeneration(stored);
+        if (found < generation) {
+            return null;
+        }
+        generation = found;
+        flushPoint.bounds().raise(Bound.SETTINGS_GENERATION, found);
+        return stored;
+    }
+
+    private Map<String, String> corrupt() {
+        warn(
+                "the stored settings of the log are corrupt, missing or an older copy",
+                ", file=" + SettingsFile.FILE_NAME + "; retention is unlimited until you set it again");
+        return KEEP_ALL;
+    }
+
+    /** Returns the settings of a log without a file: it is new, or an earlier release, Kafka or a broker wrote it. */
+    private Map<String, String> adopted(LogConfig given) throws IOException {
+        if ((segments.view().endOffset() == 0 && !has(CleanerCheckpoint.FILE_NAME))
+                || given.explicitSettings().contains(SettingsFile.POLICY)) {
+            return SettingsFile.valuesOf(given);
+        }
+        final TopicPartition name = context.partition();
+        if (has(CleanerCheckpoint.FILE_NAME)
+                || has(ReplicaMetadataFile.FILE_NAME)
+                || (given.explicitSettings().isEmpty() && isInBrokerDirectory())
+                || storeFileHas(KAFKA_CLEANER_CHECKPOINT, name.topic() + " " + name.partition() + " ")
+                || mayHaveCompactedBatches()) {
+            return withoutPolicy(given);
+        }
+        if (given.explicitSettings().isEmpty()) {
+            warn(
+                    "the log has no stored settings, so the defaults apply",
+                    ", retentionAge=" + given.retentionAge() + "; set retentionAge to keep records for longer");
+        }
+        return SettingsFile.valuesOf(given);
+    }
+
+    private boolean isInBrokerDirectory() throws IOException {
+        return storeFileHas(StoreFiles.META, "cluster.id=");
+    }
+
+    private boolean storeFileHas(String fileName, String lineStart) throws IOException {
+        final String text =
+                SmallFile.read(context.files().fileSystem(), directory().resolveSibling(fileName));
+        return text != null && text.lines().anyMatch(line -> line.startsWith(lineStart));
+    }
+
+    /** Reads the batch headers up to the first sign of compaction. */
+    private boolean mayHaveCompactedBatches() {
+        final long[] next = {segments.view().startOffset()};
+        final boolean[] hasSign = {false};
+        try {
+            while (!hasSign[0] && next[0] < segments.view().endOffset()) {
+                final long from = next[0];
+                reader.forEachBatch(
+                        from, from + Math.min(SCAN_OFFSETS, segments.view().endOffset() - from), batch -> {
+                            hasSign[0] |= batch.baseOffset() > next[0]
+                                    || (batch.attributes() & DELETE_HORIZON_MASK) != 0
+                                    || batch.recordCount() < batch.nextOffset() - batch.baseOffset();
+                            next[0] = batch.nextOffset();
+                        });
+                hasSign[0] |= next[0] == from;
+            }
+            return hasSign[0];
+        } catch (final StorageException unreadable) {
+            // A read of that batch reports the cause.
+            return true;
+        }
+    }
+
+    /** Changes the settings of the open log. */
+    public void reconfigure(LogConfig given) {
+        // Set before the log is published, and never null afterwards.
+        if (values == null) {
+            settings.reconfigure(given);
+            return;
+        }
+        synchronized (status.flushLock()) {
+            final Map<String, String> before = Objects.requireNonNull(values);
+            final Map<String, String> next = merged(before, given);
+            if (status.isClosed()) {
+                return;
+            }
+            apply(given, next);
+            if (!next.equals(before)) {
+                reportChanges(before, next);
+                isUnwritten = true;
+                try {
+                    writeOrRetry();
+                } catch (final IOException e) {
+                    throw status.fail("settings cannot be stored", e);
+                }
+            }
+        }
+    }
+
+    private static Map<String, String> merged(Map<String, String> base, LogConfig given) {
+        final Map<String, String> next = new LinkedHashMap<>(base);
+        SettingsFile.valuesOf(given).forEach((name, text) -> {
+            if (given.explicitSettings().contains(name)) {
+                next.put(name, text);
+            }
+        });
+        return next;
+    }
+
+    private void apply(LogConfig given, Map<String, String> next) {
+        final LogConfig.Builder builder = given.toBuilder().cleanupPolicy(CleanupPolicy.NONE);
+        try {
+            settings.reconfigure(SettingsFile.apply(next, builder).build());
+        } catch (final IllegalArgumentException conflict) {
+            throw new IllegalArgumentException(
+                    "a setting conflicts with a stored one: directory=" + directory() + ", " + conflict.getMessage()
+                            + "; set both",
+                    conflict);
+        }
+        values = next;
+    }
+
+    /** A full disk must not prevent the shorter retention that frees it, so the write is repeated later. */
+    private void writeOrRetry() throws IOException {
+        final Map<String, String> current = values;
+        if (!isUnwritten || current == null) {
+            return;
+        }
+        try {
+            // The topic id first: a directory without it is not opened again.
+            flushPoint.directorySync().sync();
+            SettingsFile.write(context.files().fileSystem(), directory(), current, ++generation);
+            flushPoint.bounds().raise(Bound.SETTINGS_GENERATION, generation);
+            isUnwritten = false;
+            retryAtMs = Long.MAX_VALUE;
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            // Initializing a logger opens files.
+            if (retryAtMs == Long.MAX_VALUE && e instanceof NoSpaceException) {
+                warn(
+                        "the settings of the log apply, but the disk is too full to store them",
+                        "; set them at every open until there is space");
+            }
+            retryAtMs = context.storeClock().nowMs() + RETRY_MS;
+        }
+    }
+
+    /** Repeats a write that found no space. */
+    public void maintain(long nowMs) throws IOException {
+        if (nowMs >= retryAtMs) {
+            synchronized (status.flushLock()) {
+                if (!status.isClosed()) {
+                    writeOrRetry();
+                }
+            }
+        }
+    }
+
+    /** Writes the settings if that is still to be done. The caller holds the flush lock. */
+    public void finish() throws IOException {
+        writeOrRetry();
+    }
+
+    private void reportChanges(Map<String, String> before, Map<String, String> next) {
+        final List<String> changes = next.keySet().stream()
+                .filter(name -> !Objects.equals(next.get(name), before.get(name)))
+                .map(name -> name + "=" + next.get(name) + " (was " + before.getOrDefault(name, "unknown") + ")")
+                .toList();
+        if (!changes.isEmpty()) {
+            warn("the stored settings of the log change", ", " + String.join(", ", changes));
+        }
+    }
+
+    private void warn(String what, String details) {
+        System.getLogger(LoggerNames.LOG).log(Level.WARNING, what + ": directory=" + directory() + details);
+    }
+
+    private boolean has(String fileName) {
+        return context.files().fileSystem().exists(directory().resolve(fileName));
+    }
+
+    private Path directory() {
+        return context.files().directory();
+    }
+}

@@ -1,0 +1,9 @@
+/**
+ * Reads and searches the segments of an open log, from any thread and without a lock.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.log.read;
+
+import org.jspecify.annotations.NullMarked;

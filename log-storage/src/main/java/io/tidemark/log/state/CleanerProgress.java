@@ -1,0 +1,104 @@
+package io.tidemark.log.state;
+
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.format.BatchDescriptor;
+import java.io.IOException;
+
+/** Owns how far a log is compacted and which tombstones may go. Thread-safe; storing requires the flush lock. */
+public final class CleanerProgress {
+    /** The {@link #safeBelowAt} of a reader that starts at the beginning and has read nothing yet. */
+    public static final long NOT_BEGUN = Long.MAX_VALUE;
+
+    private final LogContext context;
+    private final LogSegments segments;
+    /** As stored on disk. Written under {@code flushLock}. */
+    private volatile CleanerCheckpoint cleanerCheckpoint = CleanerCheckpoint.EMPTY;
+    /** The highest cleaned offset that a failed write may have stored. Guarded by {@code flushLock}. */
+    private long uncertainCleanedOffset;
+    /** Like the checkpoint's {@code removedBelow}, for the log that this one is copied from. Written by the owner. */
+    private volatile long copiedRemovedBelow;
+
+    private volatile long tombstoneLimit = BatchDescriptor.NO_OFFSET;
+
+    CleanerProgress(LogContext context, LogSegments segments) {
+        this.context = context;
+        this.segments = segments;
+    }
+
+    /** See {@code Log.cleanedOffset}. */
+    public long cleanedOffset() {
+        return Math.max(cleanerCheckpoint.cleanedOffset(), segments.view().startOffset());
+    }
+
+    /** See {@code Log.limitTombstoneRemoval}. */
+    public long tombstoneLimit() {
+        final long limit = tombstoneLimit;
+        if (limit != BatchDescriptor.NO_OFFSET) {
+            return limit;
+        }
+        return context.retentionLimit().getAsLong() == Long.MAX_VALUE ? Long.MAX_VALUE : 0;
+    }
+
+    public void limitTombstoneRemoval(long offset) {
+        tombstoneLimit = offset;
+    }
+
+    public CleanerCheckpoint checkpoint() {
+        return cleanerCheckpoint;
+    }
+
+    /** See {@code Log.tombstonesRemovedBelow}. */
+    public long removedBelow() {
+        return Math.max(cleanerCheckpoint.removedBelow(), copiedRemovedBelow);
+    }
+
+    public void raiseRemovedBelow(long offset) {
+        if (offset > copiedRemovedBelow) {
+            copiedRemovedBelow = offset;
+        }
+    }
+
+    /** Returns an offset below which no tombstone deletes a value that the log still has. */
+    public long safeBelow() {
+        return Math.max(cleanerCheckpoint.safeBelow(), copiedRemovedBelow);
+    }
+
+    /** Returns {@link #safeBelow()} for a reader that is placed at an offset now. */
+    public long safeBelowAt(long offset) {
+        return offset <= segments.view().startOffset() ? NOT_BEGUN : safeBelow();
+    }
+
+    public void storeRemovedBelow(long offset) throws IOException {
+        if (offset > cleanerCheckpoint.removedBelow()) {
+            store(cleanerCheckpoint.withRemovedBelow(offset));
+        }
+    }
+
+    public void load() throws IOException {
+        cleanerCheckpoint =
+                CleanerCheckpoint.read(context.files(), context.storeClock().nowMs());
+        resetAbove(segments.view().endOffset());
+    }
+
+    public void store(CleanerCheckpoint checkpoint) throws IOException {
+        try {
+            checkpoint.write(context.files());
+        } catch (final IOException | RuntimeException | Error e) {
+            // Either version may be on disk now.
+            uncertainCleanedOffset = Math.max(uncertainCleanedOffset, checkpoint.cleanedOffset());
+            throw e;
+        }
+        cleanerCheckpoint = checkpoint;
+        uncertainCleanedOffset = 0;
+    }
+
+    /** Call before the offsets from {@code endOffset} on can be reused, because their new records are not compacted. */
+    public void resetAbove(long endOffset) throws IOException {
+        if (Math.max(cleanerCheckpoint.cleanedOffset(), uncertainCleanedOffset) > endOffset) {
+            store(CleanerCheckpoint.EMPTY.withRemovedBelow(Math.min(removedBelow(), endOffset)));
+            copiedRemovedBelow = 0;
+        } else if (context.isStandalone() && cleanerCheckpoint.removedBelow() > endOffset) {
+            store(cleanerCheckpoint.withRemovedBelow(endOffset));
+        }
+    }
+}

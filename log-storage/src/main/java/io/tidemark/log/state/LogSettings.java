@@ -1,0 +1,47 @@
+package io.tidemark.log.state;
+
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.retention.RetentionRules;
+
+/** Owns the configuration in force for an open log. Thread-safe. */
+public final class LogSettings {
+    private final MaintenanceFlag changed;
+    private volatile LogConfig config;
+    private volatile RetentionRules retentionRules;
+
+    LogSettings(LogConfig config, LogStatus status) {
+        changed = status.changed();
+        this.config = config;
+        retentionRules = rulesOf(config);
+    }
+
+    private static RetentionRules rulesOf(LogConfig config) {
+        return new RetentionRules(config.retentionAge().toMillis(), config.retentionBytes());
+    }
+
+    public LogConfig config() {
+        return config;
+    }
+
+    public RetentionRules retentionRules() {
+        return retentionRules;
+    }
+
+    /** Replaces the retention of the configuration, until that changes. */
+    public void changeRetention(RetentionRules rules) {
+        retentionRules = rules;
+    }
+
+    /** Applies the settings that can change while the log is open. */
+    public void reconfigure(LogConfig next) {
+        final LogConfig before = config;
+        retentionRules = rulesOf(next);
+        config = next.toBuilder()
+                .durability(before.durability())
+                .indexBytes(before.indexBytes())
+                .indexIntervalBytes(before.indexIntervalBytes())
+                .timestampDifferenceMax(before.timestampDifferenceMax())
+                .build();
+        changed.set();
+    }
+}

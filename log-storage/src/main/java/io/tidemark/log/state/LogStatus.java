@@ -1,0 +1,161 @@
+package io.tidemark.log.state;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.StorageException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns whether a log is open, closed or failed, and the means to wait for its changes. Any class may fail the log.
+ * Thread-safe.
+ *
+ * <p>The flush lock serializes fsync, deletion, truncation and close, so that an fsync is never credited to bytes
+ * truncated concurrently.
+ */
+public final class LogStatus {
+    /** Why the log failed permanently; null while it has not. Code that may have no stack left stores it directly. */
+    public volatile @Nullable Throwable failure;
+
+    private final LogContext context;
+    private final Object flushLock = new Object();
+    private final LogSignal signal = new LogSignal();
+    private final MaintenanceFlag changed = new MaintenanceFlag();
+    /** Whether the store knows of the failure. */
+    private volatile boolean isFailureRecorded;
+    /** Whether the log failed in the background, and no call has thrown for that yet. */
+    private volatile boolean isFailureUnreported;
+
+    private volatile boolean closed;
+
+    LogStatus(LogContext context) {
+        this.context = context;
+    }
+
+    /** Whether the log is open and has not failed. */
+    public boolean isUsable() {
+        return !closed && failure == null;
+    }
+
+    public void requireWritable() {
+        if (failure != null) {
+            final StorageException error = failed("log has failed and rejects writes");
+            isFailureUnreported = false;
+            throw error;
+        }
+        requireOpen();
+    }
+
+    /** Returns the error for a call on a log that has failed. */
+    public StorageException failed(String what) {
+        recordFailure();
+        return new StorageException(
+                what + ": log=" + context.partition() + ", directory="
+                        + context.files().directory()
+                        + "; see the cause, check the disk, then close and open the log again",
+                failure);
+    }
+
+    public void requireOpen() {
+        if (closed) {
+            throw new IllegalStateException("log is closed: log=" + context.partition() + "; open it again");
+        }
+    }
+
+    /**
+     * Fails the log and returns the exception to throw: a {@link CorruptLogException} if the cause is one, so that
+     * callers can distinguish corruption from an I/O error.
+     */
+    public StorageException fail(String what, @Nullable Throwable cause) {
+        final StorageException error;
+        try {
+            final String text = what + ": log=" + context.partition() + ", directory="
+                    + context.files().directory()
+                    + "; the log now rejects writes: check the disk, then close and open it again";
+            error = cause instanceof CorruptLogException
+                    ? new CorruptLogException(text, cause)
+                    : new StorageException(text, cause);
+        } catch (final Error e) {
+            if (failure == null) {
+                failure = cause == null ? e : cause;
+            }
+            throw e;
+        }
+        if (failure == null) {
+            failure = error;
+        }
+        recordFailure();
+        return error;
+    }
+
+    /**
+     * Fails the log, without allocating, after an unexpected throwable in a step that may be half done. A {@link
+     * StorageException} is expected: its thrower has decided whether the log fails.
+     */
+    public void abort(Throwable cause) {
+        if (failure == null && !(cause instanceof StorageException)) {
+            failure = cause;
+            changed.set();
+        }
+    }
+
+    /** Like {@link #abort}, where there is no caller to throw to. */
+    public void abortInBackground(Throwable cause) {
+        if (failure == null) {
+            isFailureUnreported = true;
+            abort(cause);
+        }
+    }
+
+    /** Reports a failure to the store. If that runs out of memory, the next call that sees it retries. */
+    public void recordFailure() {
+        if (failure != null && !isFailureRecorded) {
+            changed.set();
+            context.callbacks().failed();
+            isFailureRecorded = true;
+        }
+    }
+
+    /** Fails the log where there is no caller to throw to. */
+    @SuppressWarnings("ReferenceEquality")
+    public void failInBackground(String what, Throwable cause) {
+        if (failure == null || failure == cause) {
+            isFailureUnreported = true;
+        }
+        fail(what, cause);
+    }
+
+    /** Returns the error for a close after a failure that no caller has seen, or null. */
+    @Nullable
+    public StorageException unreportedFailure() {
+        return isFailureUnreported
+                ? new StorageException(
+                        "log had failed before it was closed, so records may be lost: log=" + context.partition()
+                                + ", directory=" + context.files().directory()
+                                + "; see the cause, check the disk, then open the log again",
+                        failure)
+                : null;
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    public void markClosed() {
+        closed = true;
+    }
+
+    public boolean isFailed() {
+        return failure != null;
+    }
+
+    public Object flushLock() {
+        return flushLock;
+    }
+
+    public LogSignal signal() {
+        return signal;
+    }
+
+    public MaintenanceFlag changed() {
+        return changed;
+    }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.log.state;
+
+import io.tidemark.log.TopicPartition;
+import java.io.IOException;
+import java.util.List;
+
+/** The calls from a log to its store. Thread-safe. */
+public interface StoreCallbacks {
+    /** Lowers the durable recovery point of a log before bytes below it may change. */
+    void lowerRecoveryPoint(TopicPartition partition, long offset) throws IOException;
+
+    /**
+     * Lowers the durable checkpoint of a log's high watermark before other bytes may take the place of those below it.
+     */
+    void lowerHighWatermark(TopicPartition partition, long offset) throws IOException;
+
+    void lowerLogStart(TopicPartition partition, long endOffset, long startOffset) throws IOException;
+
+    /**
+     * Raises the durable log starts of logs before anything below them is deleted. A log that was truncated since the
+     * change was decided is left out.
+     */
+    void raiseLogStarts(List<LogStartChange> changes) throws IOException;
+
+    /** Called before mapping an active segment, so that the thread can first park other logs that it owns. */
+    void writerOpens();
+
+    /** Reports a log failure: unflushed data may be lost even without a reboot. */
+    void failed();
+
+    SizeLimit sizeLimit();
+}

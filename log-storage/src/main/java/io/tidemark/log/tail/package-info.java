@@ -1,0 +1,9 @@
+/**
+ * What tails keep between reads: verified bytes, the thread that uses them, and where named readers began.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.log.tail;
+
+import org.jspecify.annotations.NullMarked;

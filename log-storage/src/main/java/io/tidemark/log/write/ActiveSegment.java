@@ -1,0 +1,302 @@
+package io.tidemark.log.write;
+
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogDurability;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.StoreFileSystem;
+import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentWriter;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.thread.Headroom;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns the writer of a log's active segment: maps the segment for the first append, rolls it, and releases it when it
+ * is idle. Only the owner thread does that. Other threads request it, and may look at the writer.
+ */
+public final class ActiveSegment {
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final LogFileCheck fileCheck;
+    private final boolean isGathering;
+    /** Stores into the active segment; null until the first append. */
+    private volatile @Nullable SegmentWriter current;
+    /** Whether the owner is to roll the active segment. */
+    private volatile boolean rollRequested;
+    /** Whether the owner should release the active segment's mapping. */
+    private volatile boolean parkRequested;
+    /** Whether the mapping was released and the file should be closed. */
+    private volatile boolean parked;
+
+    public ActiveSegment(LogOwners owners) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+
+        fileCheck = new LogFileCheck(owners, () -> current != null);
+        isGathering = settings.config().durability() == LogDurability.FSYNCED;
+    }
+
+    public LogFileCheck fileCheck() {
+        return fileCheck;
+    }
+
+    public @Nullable SegmentWriter writer() {
+        return current;
+    }
+
+    /** Whether the log is open and has a writer, so that more appends are likely. */
+    public boolean isWriting() {
+        return current != null && !status.isClosed();
+    }
+
+    /** Whether appends can be buffered. */
+    boolean isGathering() {
+        return isGathering;
+    }
+
+    void requestRoll() {
+        rollRequested = true;
+    }
+
+    void requestPark() {
+        parkRequested = true;
+    }
+
+    public boolean hasRequests() {
+        return rollRequested || parkRequested;
+    }
+
+    /** Whether the mapping was released and the file should be closed. */
+    boolean isParked() {
+        return parked;
+    }
+
+    void markParked(boolean isParked) {
+        parked = isParked;
+        status.changed().set();
+    }
+
+    private void use(@Nullable SegmentWriter writer) {
+        current = writer;
+        status.changed().set();
+    }
+
+    /** Drops the writer without trimming its segment, for a truncation. */
+    void abandonWriter() throws IOException {
+        final SegmentWriter writer = current;
+        if (writer != null) {
+            writer.abandon();
+            use(null);
+        }
+    }
+
+    private void publish(Segment segment, @Nullable SegmentWriter writer) {
+        flushPoint.directorySync().changed();
+        fileCheck.track(segment);
+        segments.roll(segment);
+        use(writer);
+    }
+
+    /**
+     * Returns the writer for a batch.
+     *
+     * @param nextBase the base offset of a new segment, if one is needed
+     * @param settle writes buffered batches before a roll
+     */
+    SegmentWriter writerFor(int length, long nextBase, long lastOffset, Runnable settle) throws IOException {
+        SegmentWriter writer = current;
+        if (writer != null && writer.isEmptyAndSmallerThan(length)) {
+            // An empty segment cannot roll, so map it again with room for the batch.
+            stop(writer);
+            writer = null;
+        }
+        if (writer == null) {
+            Headroom.requireStack();
+            context.callbacks().writerOpens();
+            fileCheck.requireActive();
+            writer = writerOf(segments.view().active(), segments.view().active().size() == 0 ? length : 0);
+            fileCheck.track(writer.segment());
+            use(writer);
+        }
+
+        if (rollRequested) {
+            rollRequested = false;
+            if (writer.segment().size() > 0) {
+                return roll(writer, length, nextBase, settle);
+            }
+        }
+        return writer.mustRoll(length, lastOffset) ? roll(writer, length, nextBase, settle) : writer;
+    }
+
+    private void stop(SegmentWriter writer) throws IOException {
+        Headroom.requireStack();
+        try {
+            writer.stop();
+            writer.segment().unpin();
+            use(null);
+        } catch (final RuntimeException | Error e) {
+            status.abort(e);
+            throw e;
+        }
+    }
+
+    /** A batch above the segment size gets a segment of its own. */
+    private SegmentWriter writerOf(Segment segment, int firstBatchBytes) throws IOException {
+        final int segmentBytes =
+                context.files().cache().segmentBytes(settings.config().segmentBytes(), segments.view());
+        return new SegmentWriter(
+                segment,
+                new SegmentWriter.Settings(
+                        Math.max(segmentBytes, firstBatchBytes),
+                        settings.config().indexIntervalBytes(),
+                        LogConfig.EXTENT_BYTES_MIN,
+                        settings.config().extentBytes(),
+                        context.reserve(),
+                        isGathering));
+    }
+
+    /**
+     * Rolls to a new segment, allocating it first so that a full disk changes nothing. The old segment is trimmed
+     * immediately, so recovery can treat an untrimmed non-final segment as evidence of data loss.
+     */
+    private SegmentWriter roll(SegmentWriter old, int length, long baseOffset, Runnable settle) throws IOException {
+        Headroom.requireStack();
+        fileCheck.requireActive();
+        final Segment segment = Segment.empty(context.files(), baseOffset);
+        // Usually a no-op, unless maintenance is a segment behind or this is the first roll.
+        flushPoint.directorySync().sync();
+        try {
+            return rollTo(segment, old, length, settle);
+        } catch (final InternalError e) {
+            // The caller fails the log with its own message.
+            throw e;
+        } catch (final RuntimeException | Error e) {
+            status.abort(e);
+            throw e;
+        }
+    }
+
+    private SegmentWriter rollTo(Segment segment, SegmentWriter old, int length, Runnable settle) throws IOException {
+        final FileSystem fileSystem = context.files().fileSystem();
+        SegmentWriter writer = null;
+        try {
+            fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
+            writer = writerOf(segment, length);
+            writer.reserve(length);
+        } catch (final IOException | InternalError e) {
+            undo(segment, writer);
+            throw e;
+        }
+        boolean isOldStopped = false;
+        try {
+            settle.run();
+            old.stop();
+            old.segment().unpin();
+            isOldStopped = true;
+        } catch (final NoSpaceException e) {
+            // Trimming can need space on a copy-on-write file system. The old segment stays active.
+            fileSystem.delete(segment.path());
+            throw e;
+        } finally {
+            if (!isOldStopped) {
+                // The segment is not in the view yet, so closing the failed log would leak it.
+                segment.retire();
+            }
+        }
+        publish(segment, writer);
+        return writer;
+    }
+
+    /** Does what was requested, and returns the number of work items. */
+    int doDueWork(Runnable settle) {
+        final boolean mustRoll = rollRequested;
+        final boolean mustPark = parkRequested;
+        rollRequested = false;
+        parkRequested = false;
+        if (!status.isUsable()) {
+            return 0;
+        }
+        settle.run();
+        try {
+            return (mustRoll ? rollIdle() : 0) + (mustPark ? park() : 0);
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            // Nothing happened; maintenance will ask again.
+            return 0;
+        } catch (final IOException e) {
+            throw status.fail("active segment cannot be released", e);
+        }
+    }
+
+    /** Releases the mapping so that maintenance can close the file. The next append reopens both. */
+    private int park() throws IOException {
+        final SegmentWriter writer = current;
+        if (writer == null || flushPoint.flushedOffset() < segments.view().endOffset()) {
+            return 0;
+        }
+        fileCheck.requireActive();
+        stop(writer);
+        markParked(true);
+        return 1;
+    }
+
+    /** Rolls without preallocating; the first batch allocates the blocks. */
+    private int rollIdle() throws IOException {
+        final LogView view = segments.view();
+        final Segment active = view.active();
+        if (active.size() == 0) {
+            return 0;
+        }
+        Headroom.requireStack();
+        fileCheck.requireActive();
+        final Segment segment = Segment.empty(context.files(), view.endOffset());
+        try {
+            rollIdleTo(segment, active);
+            return 1;
+        } catch (final RuntimeException | Error e) {
+            status.abort(e);
+            throw e;
+        }
+    }
+
+    private void rollIdleTo(Segment segment, Segment active) throws IOException {
+        StoreFileSystem.createSegment(context.files().fileSystem(), segment.path());
+        final SegmentWriter writer = current;
+        if (writer != null) {
+            try {
+                writer.stop();
+            } catch (final NoSpaceException | NoDescriptorException e) {
+                // Appends continue in the old segment, which recovery would truncate at the base of the new one.
+                undo(segment, null);
+                throw e;
+            }
+        }
+        active.unpin();
+        publish(segment, null);
+    }
+
+    private void undo(Segment segment, @Nullable SegmentWriter writer) throws IOException {
+        if (writer != null) {
+            writer.abandon();
+        }
+        segment.retire();
+        context.files().fileSystem().delete(segment.path());
+        context.files().fileSystem().delete(context.files().path(segment.baseOffset(), SegmentFileName.INDEX));
+    }
+}

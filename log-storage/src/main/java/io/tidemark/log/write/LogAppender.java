@@ -1,0 +1,449 @@
+package io.tidemark.log.write;
+
+import io.tidemark.log.AppendRules;
+import io.tidemark.log.CorruptBatchException;
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.OffsetMismatchException;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TimestampType;
+import io.tidemark.log.codec.SharedRecordStreams;
+import io.tidemark.log.format.AppendTimeStamp;
+import io.tidemark.log.format.BatchChecksum;
+import io.tidemark.log.format.BatchDefect;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.BatchValidator;
+import io.tidemark.log.format.RecordFields;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.read.TransactionMarkers;
+import io.tidemark.log.segment.SegmentWriter;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.state.SizeLimit;
+import java.io.IOException;
+import java.time.Duration;
+import org.agrona.DirectBuffer;
+
+/**
+ * Validates and appends batches. All validation precedes the first write. The order is then: write, read back, index,
+ * segment size, log end; the last three are release stores paired with readers' acquire loads. Owner thread only,
+ * unless stated otherwise. During a hold, the owner stores under {@code holdLock}, so that any thread can flush.
+ */
+public final class LogAppender {
+    private static final String GAP_MARKER = "tidemark.gaps";
+    private static final int GATHERED_MAX = 1 << 20;
+
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final SizeLimit sizeLimit;
+    private final BatchChecksum checksum = new BatchChecksum();
+    private final RecordFields record = new RecordFields();
+    private final AppendTimeStamp stamp = new AppendTimeStamp();
+    private final ActiveSegment active;
+    private final TransactionMarkers transactions;
+    private final Runnable settle = this::settle;
+    private AppendRules configured;
+    /** Taken after the flush lock. */
+    private final Object holdLock = new Object();
+    /** Written under {@code holdLock}. */
+    private volatile boolean isHeld;
+
+    private boolean hasGapMarker;
+    private long appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
+    /** The length of the last batch that found no space, or 0 once there is space for it. */
+    private int rejectedLength;
+    /** The log end including buffered batches; {@code NO_OFFSET} if there are none. */
+    private volatile long gatheredEnd = BatchDescriptor.NO_OFFSET;
+
+    public LogAppender(LogOwners owners, ActiveSegment active, TransactionMarkers transactions) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        this.active = active;
+        this.transactions = transactions;
+
+        sizeLimit = context.callbacks().sizeLimit();
+
+        configured = new AppendRules(
+                context.batchBytesMax(),
+                settings.config().timestampType(),
+                settings.config().timestampDifferenceMax());
+    }
+
+    /** Returns the next offset, counting buffered batches. Thread-safe. */
+    public long end() {
+        final long gathered = gatheredEnd;
+        return gathered == BatchDescriptor.NO_OFFSET ? segments.view().endOffset() : gathered;
+    }
+
+    public long lastAppendTimeMs() {
+        return appendTimeMs;
+    }
+
+    /** Buffers appends until {@link #release}, if the durability mode supports it. */
+    public void hold() {
+        synchronized (holdLock) {
+            isHeld = active.isGathering();
+        }
+    }
+
+    public void release() {
+        synchronized (holdLock) {
+            isHeld = false;
+            writeGathered();
+        }
+    }
+
+    /** Writes the batches of a hold, which continues. Thread-safe. */
+    public void writeHeld() {
+        if (gatheredEnd != BatchDescriptor.NO_OFFSET) {
+            synchronized (holdLock) {
+                if (isHeld) {
+                    writeGathered();
+                }
+            }
+        }
+    }
+
+    /** Ends a hold without writing, so that no other thread writes to files that are about to be closed. */
+    public void abandon() {
+        synchronized (holdLock) {
+            isHeld = false;
+        }
+    }
+
+    /** Writes any buffered batches. Call before any other change to the log end. */
+    public void settle() {
+        synchronized (holdLock) {
+            writeGathered();
+        }
+    }
+
+    private void writeGathered() {
+        final SegmentWriter writer = active.writer();
+        if (gatheredEnd == BatchDescriptor.NO_OFFSET || writer == null) {
+            return;
+        }
+        if (status.isFailed()) {
+            status.requireWritable();
+        }
+        try {
+            writer.writeGathered();
+        } catch (final IOException e) {
+            // The write may be partial, so even a full disk fails the log. Recovery truncates it.
+            throw status.fail("batches cannot be written", e);
+        }
+        segments.publishEnd(gatheredEnd);
+        gatheredEnd = BatchDescriptor.NO_OFFSET;
+    }
+
+    public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
+        return append(batch, index, length, leaderEpoch, configuredRules());
+    }
+
+    /** Only the timestamp type changes when an open log is reconfigured. */
+    private AppendRules configuredRules() {
+        final TimestampType type = settings.config().timestampType();
+        if (type != configured.timestampType()) {
+            configured = new AppendRules(configured.batchBytesMax(), type, configured.timestampDifferenceMax());
+        }
+        return configured;
+    }
+
+    public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
+        status.requireWritable();
+        BatchDefect defect = checked(batch, index, length, rules.batchBytesMax());
+        if (defect == BatchDefect.NONE && BatchDescriptor.sizeInBytes(batch, index) != length) {
+            defect = BatchDefect.BAD_LENGTH;
+        }
+        if (defect == BatchDefect.NONE) {
+            defect = BatchValidator.checkNew(batch, index);
+        }
+        if (defect == BatchDefect.NONE) {
+            defect = checkRecords(batch, index, length);
+        }
+        if (defect != BatchDefect.NONE) {
+            throw rejected(defect, batch, index, length, rules.batchBytesMax());
+        }
+        return appendValid(batch, index, length, leaderEpoch, rules);
+    }
+
+    /** Appends a batch that a builder has just encoded and checksummed, so only this log's limits need checking. */
+    long appendBuilt(DirectBuffer batch, int length) {
+        final int leaderEpoch = Math.max(0, segments.epochs().latest());
+        if (length > context.batchBytesMax()
+                || BatchDescriptor.codec(batch, 0) != 0
+                || settings.config().cleanupPolicy().compacts()) {
+            return append(batch, 0, length, leaderEpoch);
+        }
+        status.requireWritable();
+        return appendValid(batch, 0, length, leaderEpoch, configuredRules());
+    }
+
+    private long appendValid(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
+        final long baseOffset = end();
+        final long count = BatchDescriptor.recordCount(batch, index);
+        if (baseOffset > Long.MAX_VALUE - 1 - count) {
+            throw rejected(BatchDefect.BAD_OFFSET, batch, index, length, rules.batchBytesMax());
+        }
+        if (sizeLimit.appliesTo(settings.config())) {
+            sizeLimit.take(context.partition(), length);
+        }
+        rollForSizeLimit();
+        startEpoch(leaderEpoch);
+        final boolean isStamped = rules.timestampType() == TimestampType.APPEND_TIME
+                || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index), rules.timestampDifferenceMax());
+        store(batch, index, length, baseOffset, leaderEpoch, isStamped);
+        announceMarker(batch, index);
+        return baseOffset;
+    }
+
+    /** Lets compaction continue if it has stopped at the transaction that this batch ends. */
+    private void announceMarker(DirectBuffer batch, int index) {
+        if ((BatchDescriptor.attributes(batch, index) & BatchDescriptor.CONTROL_MASK) != 0) {
+            settle();
+            transactions.onMarkerAppended();
+        }
+    }
+
+    private void rollForSizeLimit() {
+        if (sizeLimit.rollsEarly(settings) && segments.view().active().size() >= sizeLimit.segmentBytesMax()) {
+            active.requestRoll();
+        }
+    }
+
+    private boolean isFarFromClock(long timestamp, Duration differenceMax) {
+        if (differenceMax.compareTo(LogConfig.FOREVER) >= 0) {
+            return false;
+        }
+        final long nowMs = context.storeClock().wallClock().time();
+        return Math.max(timestamp, nowMs) - Math.min(timestamp, nowMs) > differenceMax.toMillis();
+    }
+
+    /** The leader parses the records under every codec, so that unreadable ones never enter the log. */
+    private BatchDefect checkRecords(DirectBuffer batch, int index, int length) {
+        final boolean requiresKeys = settings.config().cleanupPolicy().compacts();
+        if (BatchDescriptor.codec(batch, index) != 0) {
+            return SharedRecordStreams.check(batch, index, length, requiresKeys);
+        }
+        final int from = index + BatchDescriptor.HEADER_LENGTH;
+        final BatchDefect defect = BatchValidator.checkRecords(batch, index, index + length, record);
+        return defect == BatchDefect.NONE && requiresKeys
+                ? BatchValidator.checkKeys(batch, from, index + length, record)
+                : defect;
+    }
+
+    public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
+        status.requireWritable();
+        int at = index;
+        int left = length;
+        while (left > 0) {
+            // The size limit is for new batches. A follower must store whatever its leader accepted.
+            BatchDefect defect = checked(batches, at, left, Integer.MAX_VALUE);
+            if (defect == BatchDefect.NONE) {
+                defect = BatchValidator.checkPlace(batches, at);
+            }
+            final long end = end();
+            if (defect != BatchDefect.NONE) {
+                throw rejected(defect, batches, at, left, context.batchBytesMax());
+            }
+            final long baseOffset = BatchDescriptor.baseOffset(batches, at);
+            final int epoch = BatchDescriptor.leaderEpoch(batches, at);
+            if (epoch < segments.epochs().latest()) {
+                // Discard epochs in which this replica led but wrote nothing; only records constrain the epoch order.
+                segments.changeEpochs(epochs -> epochs.truncatedTo(end));
+            }
+            final int latest = segments.epochs().latest();
+            if (baseOffset < end || epoch < latest || epoch > maxEpoch) {
+                throw new InvalidBatchException("replicated batch does not continue the log: log=" + context.partition()
+                        + ", baseOffset=" + baseOffset + ", logEndOffset=" + end + ", leaderEpoch=" + epoch
+                        + ", latestEpoch=" + latest + ", maxEpoch=" + maxEpoch
+                        + "; nothing of it was stored, fetch from the log's end in the current epoch");
+            }
+            final int size = (int) BatchDescriptor.sizeInBytes(batches, at);
+            if (baseOffset > end && !hasGapMarker) {
+                markGap();
+            }
+            rollForSizeLimit();
+            if (epoch > latest) {
+                segments.changeEpochs(epochs -> epochs.with(epoch, baseOffset));
+            }
+            store(batches, at, size, baseOffset, epoch, false);
+            announceMarker(batches, at);
+            at += size;
+            left -= size;
+        }
+        return end();
+    }
+
+    /** Tells offline tools that offsets are missing because the leader had compacted them, whatever the policy is. */
+    private void markGap() {
+        try {
+            context.files()
+                    .fileSystem()
+                    .open(context.files().directory().resolve(GAP_MARKER), OpenMode.CREATE)
+                    .close();
+            flushPoint.directorySync().changed();
+            hasGapMarker = true;
+        } catch (final NoSpaceException e) {
+            throw context.diskFull(e);
+        } catch (final NoDescriptorException e) {
+            throw context.noDescriptor("batch was not appended", e);
+        } catch (final IOException e) {
+            throw status.fail("batch cannot be appended", e);
+        }
+    }
+
+    private BatchDefect checked(DirectBuffer batch, int index, int length, int bytesMax) {
+        if (index < 0 || length < 0 || length > batch.capacity() - index) {
+            throw new IndexOutOfBoundsException(
+                    "index=" + index + ", length=" + length + ", capacity=" + batch.capacity());
+        }
+        final BatchDefect defect = BatchValidator.checkHeader(batch, index, length, bytesMax);
+        return defect != BatchDefect.NONE
+                ? defect
+                : BatchValidator.checkCrc(batch, index, (int) BatchDescriptor.sizeInBytes(batch, index), checksum);
+    }
+
+    private InvalidBatchException rejected(
+            BatchDefect defect, DirectBuffer batch, int index, int length, int bytesMax) {
+        final String message = defect.textAt(batch, index, length) + ": log=" + context.partition() + ", logEndOffset="
+                + end() + ", index=" + index + ", length=" + length + ", batchBytesMax="
+                + bytesMax
+                + "; nothing of the batch was stored, "
+                + (defect == BatchDefect.TOO_LARGE ? "split it or raise the limit" : "build it again");
+        return defect.isCorruption() ? new CorruptBatchException(message) : new InvalidBatchException(message);
+    }
+
+    public void startEpoch(int leaderEpoch) {
+        final int latest = segments.epochs().latest();
+        if (leaderEpoch < 0 || leaderEpoch < latest) {
+            throw new IllegalArgumentException("leader epoch is below the latest epoch: log=" + context.partition()
+                    + ", leaderEpoch=" + leaderEpoch + ", latestEpoch=" + latest + "; only a newer leader may append");
+        }
+        if (leaderEpoch > latest) {
+            final long end = end();
+            segments.changeEpochs(epochs -> epochs.with(leaderEpoch, end));
+        }
+    }
+
+    private void store(DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
+        if (!isHeld) {
+            storeBatch(batch, index, length, baseOffset, leaderEpoch, isStamped);
+            return;
+        }
+        synchronized (holdLock) {
+            storeBatch(batch, index, length, baseOffset, leaderEpoch, isStamped);
+        }
+    }
+
+    private void storeBatch(
+            DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
+        final long lastOffset =
+                baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
+        boolean isPublishing = false;
+        try {
+            final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
+            appendTimeMs = isStamped ? context.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
+            final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
+            if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
+                throw status.fail("write to mapped memory failed verification", null);
+            }
+            isPublishing = true;
+            writer.publish(lastOffset, length);
+            if (!writer.gathers()) {
+                segments.publishEnd(lastOffset + 1);
+                return;
+            }
+            gatheredEnd = lastOffset + 1;
+            if (!isHeld || writer.gatheredBytes() >= GATHERED_MAX) {
+                writeGathered();
+            }
+        } catch (final NoSpaceException e) {
+            rejectedLength = length;
+            throw context.diskFull(e);
+        } catch (final NoDescriptorException e) {
+            rejectedLength = length;
+            throw context.noDescriptor("batch was not appended", e);
+
+        } catch (final IOException | CorruptLogException e) {
+            throw status.fail("batch cannot be appended", e);
+        } catch (final StorageException e) {
+            // Loading the indexes of a parked segment opens files too.
+            if (!NoDescriptorException.explains(e) || status.isFailed()) {
+                throw e;
+            }
+            rejectedLength = length;
+            throw context.noDescriptor("batch was not appended", e);
+        } catch (final InternalError e) {
+            // A mapped page is inaccessible. The JVM may throw this some time after the access.
+            throw status.fail("mapped memory cannot be accessed", e);
+        } catch (final Error e) {
+            // Unpublished bytes are overwritten by the next batch. There may be no stack for a call.
+            if (isPublishing && status.failure == null) {
+                status.failure = e;
+            }
+            if (status.failure != null && e instanceof OutOfMemoryError) {
+                throw status.fail("batch cannot be appended", e);
+            }
+            throw e;
+        }
+    }
+
+    /** Repeats the allocation that last failed, and returns whether it succeeded. */
+    public boolean retryAllocation() {
+        status.requireWritable();
+        if (rejectedLength == 0) {
+            return true;
+        }
+        if (context.reserve().isLow()) {
+            return false;
+        }
+        try {
+            synchronized (holdLock) {
+                writerFor(rejectedLength, end(), end()).reserve(rejectedLength);
+            }
+            rejectedLength = 0;
+            return true;
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            return false;
+        } catch (final IOException | CorruptLogException | InternalError e) {
+            throw status.fail("space cannot be allocated", e);
+        } catch (final StorageException e) {
+            if (!NoDescriptorException.explains(e)) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private SegmentWriter writerFor(int length, long baseOffset, long lastOffset) throws IOException {
+        final long end = end();
+        // A replicated batch may follow a gap, which recovery would mistake for a lost file if it lay between segments.
+        return active.writerFor(length, lastOffset - end > Integer.MAX_VALUE ? baseOffset : end, lastOffset, settle);
+    }
+
+    int doDueWork() {
+        return active.doDueWork(settle);
+    }
+
+    /** Throws unless the next record would get this offset. */
+    void requireEnd(long expectedOffset) {
+        status.requireWritable();
+        if (end() != expectedOffset) {
+            throw new OffsetMismatchException(context.partition(), expectedOffset, end());
+        }
+    }
+}

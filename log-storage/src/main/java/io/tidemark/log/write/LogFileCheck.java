@@ -1,0 +1,223 @@
+package io.tidemark.log.write;
+
+import io.tidemark.log.MissingSegmentException;
+import io.tidemark.log.io.internal.DirectoryOwnership;
+import io.tidemark.log.io.internal.DirectoryOwnership.Claim;
+import io.tidemark.log.io.internal.DirectoryOwnership.LostException;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.state.StoreContext;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices that a log's files were deleted or replaced, which writes and fsyncs of open files do not. Thread-safe. A
+ * check takes the flush lock only to confirm a finding, so that it does not wait for an fsync.
+ */
+public final class LogFileCheck {
+    /** The closed segments that a store checks per interval, or one per log if that is more. */
+    public static final int CLOSED_SEGMENTS_MAX = 4096;
+
+    private static final long INTERVAL_MS_MIN = 10;
+
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final DirectoryOwnership ownership;
+    private final BooleanSupplier hasWriter;
+    private final long intervalMs;
+    /** The active segment. Written by the owner thread; null until the log is open. */
+    private volatile @Nullable Claim active;
+
+    private volatile long dueMs = Long.MAX_VALUE;
+    private volatile long flushDueMs = Long.MIN_VALUE;
+    /** The number of the closed segment at which the next check continues. */
+    private volatile int next;
+    /** The highest base offset that was found missing, so that a listener is not told in every interval. */
+    private volatile long reportedBase = -1;
+
+    private volatile boolean isLost;
+
+    LogFileCheck(LogOwners owners, BooleanSupplier hasWriter) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+
+        this.hasWriter = hasWriter;
+        final StoreContext host = context.store();
+        ownership = host.ownership();
+        // Shorter, because maintenance does not run at once.
+        intervalMs = Math.max(INTERVAL_MS_MIN, host.checkpointIntervalMs() - host.checkpointIntervalMs() / 5);
+    }
+
+    private Path directory() {
+        return context.files().directory();
+    }
+
+    /** Claims the files of a log that has been opened. */
+    public void begin() throws IOException {
+        ownership.claimLog(directory());
+        active = ownership.claimFile(segments.view().active().path());
+        dueMs = context.storeClock().nowMs() + intervalMs;
+    }
+
+    /** Call when the log is closed. Pending cleanup must not touch the files of a replacement. */
+    public void end() {
+        if (isLost) {
+            context.cleanup().takeBelow(directory());
+        }
+        ownership.releaseLog(directory());
+    }
+
+    /** Follows the active segment. Call before publishing a new one, and after opening one for writing. */
+    void track(Segment segment) {
+        try {
+            active = ownership.claimFile(segment.path());
+        } catch (final IOException e) {
+            // The file has just been opened, so the disk is failing, which the next write or fsync reports.
+            active = null;
+        }
+    }
+
+    /** Throws if the active segment is not the log's own. The owner calls this before it opens or leaves one. */
+    public void requireActive() {
+        try {
+            final Claim claim = active;
+            if (claim != null && isReplaced(claim)) {
+                throw claim.lose();
+            }
+        } catch (final LostException e) {
+            lose(e);
+            status.requireWritable();
+        }
+    }
+
+    private boolean isReplaced(Claim claim) {
+        try {
+            return claim.isReplaced(hasWriter.getAsBoolean());
+        } catch (final IOException e) {
+            // An error is no evidence of a replacement.
+            return false;
+        }
+    }
+
+    /** Returns whether a periodic check is due, in which case the caller runs it. */
+    public boolean pollDue(long nowMs) {
+        if (nowMs < dueMs) {
+            return false;
+        }
+        dueMs = nowMs + intervalMs;
+        return true;
+    }
+
+    /** Fails the log if the lock file, its directory or its active segment is lost. */
+    public void check(long nowMs) {
+        try {
+            ownership.requireLog(directory(), nowMs);
+            if (isActiveReplaced()) {
+                // A truncation changes files before the view, under this lock.
+                synchronized (status.flushLock()) {
+                    final Claim claim = active;
+                    if (status.isUsable() && claim != null && isReplaced(claim)) {
+                        throw claim.lose();
+                    }
+                }
+            }
+        } catch (final LostException e) {
+            lose(e);
+        } catch (final IOException e) {
+            // An error is no evidence of a replacement. The next check tries again.
+        }
+    }
+
+    private boolean isActiveReplaced() {
+        final Claim claim = active;
+        return claim != null && isReplaced(claim);
+    }
+
+    /** The check before a close. Requires the flush lock, and that the owner has stopped. */
+    public void checkAtClose() {
+        try {
+            ownership.requireParentOf(segments.view().active().path());
+            final Claim claim = active;
+            if (!status.isFailed() && claim != null && isReplaced(claim)) {
+                throw claim.lose();
+            }
+        } catch (final LostException e) {
+            lose(e);
+        } catch (final IOException e) {
+            // The close then fails on the same error.
+        }
+    }
+
+    private void lose(LostException cause) {
+        isLost = true;
+        ownership.loseLog(directory());
+        context.cleanup().takeBelow(directory());
+        status.failInBackground("files of the log were deleted or replaced", cause);
+    }
+
+    public boolean hasFoundLoss() {
+        return isLost || reportedBase >= 0;
+    }
+
+    /** Checks the next closed segments, and returns one whose file has disappeared since the last call, or null. */
+    @Nullable
+    public Segment findMissing(int countMax) {
+        final LogView view = segments.view();
+        final int closed = view.segmentCount() - 1;
+        final int from = next;
+        final int count = Math.min(closed, countMax);
+        for (int i = 0; i < count; i++) {
+            final int number = (from + i) % closed;
+            next = number + 1;
+            final Segment segment = view.segment(number);
+            if (segment.baseOffset() > reportedBase && isGone(segment)) {
+                // Retention, compaction and truncation remove files under this lock.
+                synchronized (status.flushLock()) {
+                    if (segments.view().contains(segment) && isGone(segment)) {
+                        reportedBase = segment.baseOffset();
+                        return segment;
+                    }
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean isGone(Segment segment) {
+        try {
+            return context.files().fileSystem().fileKey(segment.path()) == null;
+        } catch (final IOException e) {
+            // An error is no evidence of a deletion.
+            return false;
+        }
+    }
+
+    public static MissingSegmentException missing(Segment segment) {
+        return new MissingSegmentException("segment was deleted or moved while its log was open: file=" + segment.path()
+                + "; the file is missing: restore it, and free space by retention or deleteRecordsBefore");
+    }
+
+    /** The check of a flush, if maintenance does not run. Throws if the log has failed by it. */
+    void checkAtFlush() {
+        final long nowMs = context.storeClock().nowMs();
+        if (nowMs < flushDueMs || nowMs < dueMs) {
+            return;
+        }
+        flushDueMs = nowMs + intervalMs;
+        check(nowMs);
+        // A store's corruption listener decides about its logs, on the maintenance thread.
+        final Segment gone = context.isStandalone() && !status.isFailed() ? findMissing(CLOSED_SEGMENTS_MAX) : null;
+        if (gone != null) {
+            throw status.fail("log is corrupt", missing(gone));
+        }
+        status.requireWritable();
+    }
+}

@@ -1,0 +1,277 @@
+package io.tidemark.log.write;
+
+import io.tidemark.log.checkpoint.EpochHistory;
+import io.tidemark.log.checkpoint.LeaderEpochs;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentWriter;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.thread.Headroom;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Flushes a log and does its background I/O: preallocation, the epoch checkpoint and deferred cleanup.
+ * Thread-safe; fsyncs run under the flush lock.
+ */
+public final class LogFlusher {
+    /** Retry interval for writes that failed on a full disk. */
+    private static final long RETRY_MS = 1_000;
+
+    private static final long UNKNOWN = Long.MIN_VALUE;
+
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final LogAppender appender;
+    private final ActiveSegment active;
+    private final GroupCommit group;
+    private final EpochHistory history;
+    /** The epochs in the checkpoint file; null if it is out of date. Written under the flush lock. */
+    private volatile @Nullable LeaderEpochs storedEpochs;
+
+    private long unforcedSinceMs = UNKNOWN;
+    private long epochsDueMs = UNKNOWN;
+
+    /** {@code areEpochsStored} tells whether the epoch checkpoint was up to date when the log was opened. */
+    public LogFlusher(LogOwners owners, LogAppender appender, ActiveSegment active, boolean areEpochsStored) {
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        this.appender = appender;
+
+        this.active = active;
+        group = new GroupCommit(owners);
+        history = new EpochHistory(context.files());
+        storedEpochs = areEpochsStored ? segments.epochs() : null;
+    }
+
+    /** Flushes up to an exclusive offset. Concurrent callers share one fsync. */
+    public void flush(long upToOffset) {
+        writeHeldBelow(upToOffset);
+        final long end = segments.view().endOffset();
+        if (upToOffset > end) {
+            throw new IllegalArgumentException("offset to flush is above the log's end: log=" + context.partition()
+                    + ", upToOffset=" + upToOffset + ", logEndOffset=" + end + "; flush what was appended");
+        }
+        flushInGroup(upToOffset);
+    }
+
+    /** Writes the held batches if an exclusive offset is above the visible end. */
+    public void writeHeldBelow(long offset) {
+        if (offset > segments.view().endOffset()) {
+            appender.writeHeld();
+        }
+    }
+
+    /** Flushes the records appended before the call, except those that a concurrent truncation removes. */
+    public void flush() {
+        appender.writeHeld();
+        flushInGroup(segments.view().endOffset());
+    }
+
+    private void flushInGroup(long upToOffset) {
+        if (upToOffset <= flushPoint.flushedOffset() || !joinGroup(upToOffset)) {
+            status.requireWritable();
+        } else {
+            try {
+                flushAsLeader(upToOffset);
+            } finally {
+                group.finish();
+            }
+        }
+        active.fileCheck().checkAtFlush();
+    }
+
+    /** The others would wait for ever for a member that overflows its stack. */
+    private boolean joinGroup(long upToOffset) {
+        Headroom.requireStack();
+        return group.join(upToOffset);
+    }
+
+    private void flushAsLeader(long upToOffset) {
+        synchronized (status.flushLock()) {
+            status.requireWritable();
+            try {
+                forceUpTo(upToOffset);
+            } catch (final NoDescriptorException e) {
+                throw context.noDescriptor("log was not flushed", e);
+
+            } catch (final IOException | InternalError e) {
+                throw status.fail("log cannot be flushed to disk", e);
+            }
+        }
+    }
+
+    /**
+     * Flushes the log up to an offset at least. The caller holds the flush lock.
+     *
+     * @param upToOffset exclusive
+     */
+    public void forceUpTo(long upToOffset) throws IOException {
+        if (upToOffset > flushPoint.flushedOffset()) {
+            force();
+        }
+    }
+
+    /** Fails the log before the flush lock is released, because a repeated fsync can falsely succeed. */
+    private int forceOrFail() throws IOException {
+        try {
+            return force();
+        } catch (final NoDescriptorException e) {
+            throw e;
+        } catch (final IOException e) {
+            throw status.fail("log cannot be flushed to disk", e);
+        }
+    }
+
+    private int force() throws IOException {
+        // Read the end first: only a later view is sure to contain all segments below it.
+        final long end = segments.view().endOffset();
+        final LogView view = segments.view();
+        final long from = flushPoint.flushedOffset();
+        int forced = 0;
+        if (end > from) {
+            // A roll may trim an already flushed segment. Recovery treats an untrimmed non-final segment as data loss,
+            // so the trim must be flushed too.
+            for (int i = Math.min(view.floor(from), view.firstUnsealed()); i < view.segmentCount(); i++) {
+                final Segment segment = view.segment(i);
+                if (segment.baseOffset() < end) {
+                    segment.force();
+                    forced++;
+                }
+            }
+        }
+        // Directory changes are recorded before the view is published, so check them after reading the view.
+        flushPoint.directorySync().sync();
+        flushPoint.raise(end, active.isWriting());
+        if (active.writer() == null) {
+            // There is no writer and everything is flushed.
+            view.active().closeIfIdle();
+        }
+        return forced;
+    }
+
+    /** One cycle of the maintenance thread. */
+    public int maintain(long nowMs) throws IOException {
+        if (!status.isUsable()) {
+            return 0;
+        }
+        return preallocate() + flushDue(nowMs) + closeParked() + writeEpochs(nowMs);
+    }
+
+    /** The epoch history can be rebuilt, so a full disk only causes a later retry. */
+    private int writeEpochs(long nowMs) throws IOException {
+        if (nowMs < epochsDueMs || storedEpochs == segments.epochs()) {
+            return 0;
+        }
+        synchronized (status.flushLock()) {
+            if (!status.isUsable()) {
+                return 0;
+            }
+            try {
+                return storeEpochs();
+            } catch (final NoSpaceException e) {
+                epochsDueMs = nowMs + RETRY_MS;
+                return 0;
+            }
+        }
+    }
+
+    private int flushDue(long nowMs) throws IOException {
+        final long unforced = appender.end() - flushPoint.flushedOffset();
+        if (unforced <= 0) {
+            unforcedSinceMs = UNKNOWN;
+            return 0;
+        }
+        if (unforcedSinceMs == UNKNOWN) {
+            unforcedSinceMs = nowMs;
+        }
+        if (unforced < settings.config().flushRecords()
+                && nowMs - unforcedSinceMs < settings.config().flushInterval().toMillis()) {
+            return 0;
+        }
+        appender.writeHeld();
+        synchronized (status.flushLock()) {
+            final int forced = !status.isUsable() ? 0 : forceOrFail();
+            unforcedSinceMs = UNKNOWN;
+            return forced;
+        }
+    }
+
+    public int closeParked() throws IOException {
+        if (!active.isParked()) {
+            return 0;
+        }
+        active.markParked(false);
+        synchronized (status.flushLock()) {
+            if (!status.isUsable() || active.writer() != null) {
+                return 0;
+            }
+            try {
+                forceOrFail();
+            } catch (final NoDescriptorException e) {
+                active.markParked(true);
+                return 0;
+            }
+            return 1;
+        }
+    }
+
+    private int preallocate() throws IOException {
+        final SegmentWriter writer = active.writer();
+        try {
+            return writer == null ? 0 : writer.preallocateAhead();
+        } catch (final NoSpaceException e) {
+            // The current extent still has room; the append that needs more reports the error.
+            return 0;
+        } catch (final InternalError e) {
+            throw new IOException("mapped memory cannot be accessed", e);
+        }
+    }
+
+    private int storeEpochs() throws IOException {
+        final LeaderEpochs epochs = segments.epochs();
+        if (storedEpochs == epochs) {
+            return 0;
+        }
+        history.store(epochs);
+        storedEpochs = epochs;
+        return 1;
+    }
+
+    /** Trims and flushes all segments, and writes their indexes if there is space. Requires the flush lock. */
+    public void finish() throws IOException {
+        final SegmentWriter writer = active.writer();
+        if (writer != null) {
+            writer.stop();
+        }
+        force();
+        final LogView view = segments.view();
+        for (int i = 0; i < view.segmentCount(); i++) {
+            view.segment(i).force();
+        }
+        try {
+            // Oldest first, so that a failure leaves only the last ones unsealed.
+            for (int i = view.firstUnsealed(); i < view.segmentCount(); i++) {
+                view.segment(i).seal();
+            }
+            storeEpochs();
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            // All batches are durable. Missing derived files are rebuilt on demand.
+        }
+        context.cleanup().run(context.files().directory());
+        context.files().fileSystem().syncDirectory(context.files().directory());
+    }
+}

@@ -1,0 +1,75 @@
+package io.tidemark.log.write;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A reentrant lock that a stack overflow cannot leave held. A {@code ReentrantLock} can overflow after it has acquired
+ * and before it has released. A monitor cannot, but makes contended appends much slower and pins virtual threads.
+ *
+ * <p>Acquiring is the last action of {@link #acquire}. The holder releases by clearing {@link #holder}, which needs no
+ * call, and then calls {@link #wakeNext}. Waiters park for a limited time, in case that call overflows.
+ */
+final class WriterLock {
+    private static final long PARK_NS = 20_000_000;
+    private static final VarHandle HOLDER;
+
+    static {
+        try {
+            HOLDER = MethodHandles.lookup().findVarHandle(WriterLock.class, "holder", Thread.class);
+        } catch (final ReflectiveOperationException e) {
+            throw new ExceptionInInitializerError(e);
+        }
+    }
+
+    private static final class Waiter {
+        private final Thread thread = Thread.currentThread();
+        private volatile boolean isWoken;
+    }
+
+    private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+
+    volatile @Nullable Thread holder;
+
+    /** Returns false if the caller holds the lock already, and must therefore not release it. */
+    boolean acquire() {
+        final Thread caller = Thread.currentThread();
+        while (!HOLDER.compareAndSet(this, (Thread) null, caller)) {
+            if (holder == caller) {
+                return false;
+            }
+            await();
+        }
+        return true;
+    }
+
+    private void await() {
+        final Waiter waiter = new Waiter();
+        waiters.add(waiter);
+        if (holder != null) {
+            final boolean isInterrupted = Thread.interrupted();
+            LockSupport.parkNanos(this, PARK_NS);
+            if (isInterrupted) {
+                waiter.thread.interrupt();
+            }
+        }
+        if (!waiter.isWoken) {
+            // A waiter that overflowed its stack would otherwise stay at the head.
+            waiters.removeIf(other -> other.isWoken);
+        }
+        waiters.remove(waiter);
+    }
+
+    /** Wakes one waiter at a time, which tries the lock after it has left the queue. */
+    void wakeNext() {
+        final Waiter first = waiters.peek();
+        if (first != null && !first.isWoken) {
+            first.isWoken = true;
+            LockSupport.unpark(first.thread);
+        }
+    }
+}

@@ -1,0 +1,10 @@
+/**
+ * Changes the end of an open log: append, roll, flush, truncation and producer snapshots. {@link
+ * io.tidemark.log.write.ActiveSegment} owns the writer.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.log.write;
+
+import org.jspecify.annotations.NullMarked;
