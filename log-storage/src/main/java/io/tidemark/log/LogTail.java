@@ -3,7 +3,6 @@ package io.tidemark.log;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.segment.LogView;
@@ -14,12 +13,8 @@ import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
-import io.tidemark.log.tail.TailGuard;
 import io.tidemark.log.tail.TailWindow;
 import java.time.Duration;
-import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
 
@@ -41,7 +36,7 @@ import org.agrona.DirectBuffer;
  * <p>Control batches and the records of aborted Kafka transactions are skipped. Records of a transaction that has no
  * marker in the log are returned.
  */
-public final class LogTail implements AutoCloseable {
+public final class LogTail extends TailLoop implements AutoCloseable {
     private final OpenLog log;
     private final LogContext context;
     private final LogStatus status;
@@ -49,12 +44,8 @@ public final class LogTail implements AutoCloseable {
     private final FlushPoint flushPoint;
     private final CleanerProgress progress;
     private final LogReader reader;
-    private final TailPosition position;
     private final SliceLease slice = new SliceLease();
-    private final RecordBatch batch = new RecordBatch();
-    private final RecordCursor cursor = batch.cursor();
     private final TailWindow window = new TailWindow();
-    private final TailGuard guard = new TailGuard(this::discard);
     /** The view for which the window's batches are known to be part of the log. */
     private LogView checkedView;
     /** The window's buffer and length, and the indexes of the current and the next batch in it. */
@@ -68,13 +59,10 @@ public final class LogTail implements AutoCloseable {
     private int readFrom;
 
     private long readEnd;
-    private boolean isFlushedOnly;
     private boolean isInPlace;
-    private boolean skipsLost;
-    /** Whether an error may have left the cursor beyond the position. */
-    private boolean isTorn;
 
     LogTail(OpenLog log, TailPosition position) {
+        super(position);
         final LogOwners owners = log.owners();
         context = owners.context();
         status = owners.status();
@@ -84,7 +72,7 @@ public final class LogTail implements AutoCloseable {
         this.log = log;
 
         this.reader = LogReader.forTail(owners, log.reader());
-        this.position = position;
+
         this.checkedView = segments.view();
         status.signal().opened();
     }
@@ -139,148 +127,14 @@ public final class LogTail implements AutoCloseable {
         return Math.min(position.offset(), history.lowestEndSince(position.generation()));
     }
 
-    /**
-     * Returns the next record, waiting for one if necessary.
-     *
-     * @param timeout longest wait; zero does not wait
-     * @return a copy of the record, empty on timeout
-     * @throws InterruptedException if the caller is interrupted while it waits
-     * @throws OffsetOutOfRangeException if the position was deleted or truncated; the exception says where the log
-     *     begins
-     * @throws IllegalStateException if the log or this was closed
-     * @throws StorageException if a read fails or the log is corrupt; the next call retries. Also instead of
-     * waiting on a log that {@linkplain Log#isFailed() has failed}
-     */
-    public Optional<LogRecord> next(Duration timeout) throws InterruptedException {
-        try {
-            return await(timeout) ? take() : Optional.empty();
-        } finally {
-            leave();
-        }
-    }
-
-    /**
-     * Moves {@link #record()} to the next record and the position past it, without waiting or allocating.
-     *
-     * @return false at the end of the log
-     * @throws OffsetOutOfRangeException if the position was deleted or truncated
-     * @throws IllegalStateException if the log or this was closed
-     * @throws StorageException if a read fails or the log is corrupt; the next call retries
-     */
-    public boolean advance() {
-        final long offset = find();
-        if (offset < 0) {
-            return false;
-        }
-        position.set(offset + 1);
-        return true;
-    }
-
-    /**
-     * Like {@link #advance()}, but waits for a record if necessary.
-     *
-     * @param timeout longest wait; zero does not wait
-     * @return false on timeout
-     * @throws InterruptedException if the caller is interrupted while it waits
-     */
-    public boolean advance(Duration timeout) throws InterruptedException {
-        if (!await(timeout)) {
-            return false;
-        }
-        position.set(cursor.offset() + 1);
-        return true;
-    }
-
-    /**
-     * Returns this tail's single cursor. After {@link #advance()} has returned true, it shows that record until the
-     * tail moves or is closed. Later, the cursor and its buffer show other bytes or throw. The buffer may be the mapped
-     * file: do not pass it to another thread, or keep its address, its byte buffer or another buffer that wraps it.
-     */
-    public RecordCursor record() {
-        return cursor;
-    }
-
-    private Optional<LogRecord> take() {
-        boolean isCopied = false;
-        try {
-            final Optional<LogRecord> record = Optional.of(LogRecord.copyOf(cursor));
-            position.set(cursor.offset() + 1);
-            isCopied = true;
-            return record;
-        } catch (final InternalError e) {
-            throw unreadable(e);
-        } finally {
-            if (!isCopied) {
-                isTorn = true;
-                discard();
-            }
-        }
-    }
-
-    private StorageException unreadable(InternalError cause) {
+    @Override
+    StorageException unreadable(InternalError cause) {
         return context.unreadable("offset=" + position.offset(), cause);
     }
 
-    /** Copies the available records without waiting, and skips lost ones. */
-    List<LogRecord> take(int recordsMax) {
-        skipsLost = true;
-        try {
-            return LogRecord.collect(recordsMax, () -> find() >= 0 ? take().orElseThrow() : null);
-        } finally {
-            leave();
-        }
-    }
-
-    /**
-     * Passes the available records to a handler, waiting for the first if necessary.
-     *
-     * @param handler called by the caller's thread; when it throws, the next call delivers that record again
-     * @param recordsMax maximum number of records, 1 or more
-     * @param timeout longest wait for the first; zero does not wait
-     * @return the number of records handed out, 0 on timeout
-     * @throws InterruptedException if the caller is interrupted while it waits
-     * @throws OffsetOutOfRangeException if the position was deleted or truncated
-     * @throws IllegalStateException if the log or this was closed
-     * @throws StorageException if a read fails or the log is corrupt; the next call retries
-     */
-    public int poll(RecordHandler handler, int recordsMax, Duration timeout) throws InterruptedException {
-        Objects.requireNonNull(handler, "handler");
-        if (recordsMax < 1) {
-            throw new IllegalArgumentException("recordsMax=" + recordsMax + " is below 1");
-        }
-        int count = 0;
-        try {
-            while (count < recordsMax && (count == 0 ? await(timeout) : find() >= 0)) {
-                deliver(handler);
-                count++;
-            }
-            return count;
-        } catch (final InternalError e) {
-            throw unreadable(e);
-        } finally {
-            leave();
-        }
-    }
-
-    private void deliver(RecordHandler handler) {
-        final long offset = cursor.offset();
-        boolean isDelivered = false;
-        try {
-            // Set first, so that a handler can commit the position after its record.
-            position.set(offset + 1);
-            handler.onRecord(cursor);
-            isDelivered = true;
-        } finally {
-            if (!isDelivered) {
-                isTorn = true;
-                position.set(offset);
-                discard();
-            }
-        }
-    }
-
     /** Waits for the next record. Loops, because a new batch may contain only skipped records. */
-    private boolean await(Duration timeout) throws InterruptedException {
+    @Override
+    boolean await(Duration timeout) throws InterruptedException {
         if (find() >= 0) {
             return true;
         }
@@ -324,17 +178,14 @@ public final class LogTail implements AutoCloseable {
         }
     }
 
-    private void leave() {
+    @Override
+    void leave() {
         window.rest();
         guard.leave();
     }
 
-    /**
-     * Sets the cursor on the next record at or after the position.
-     *
-     * @return its offset, negative when there is none yet
-     */
-    private long find() {
+    @Override
+    long find() {
         if (isTorn
                 || !guard.isEntered()
                 || segments.view() != checkedView
@@ -416,8 +267,8 @@ public final class LogTail implements AutoCloseable {
         }
     }
 
-    /** Makes the next call reread from the position, so that an error skips no records. */
-    private void discard() {
+    @Override
+    void discard() {
         cursor.finish();
         window.clear();
         hasRead = false;
@@ -437,17 +288,14 @@ public final class LogTail implements AutoCloseable {
         }
         openedAt = batchAt;
         batchAt += batch.wrap(batches, batchAt, batchesEnd - batchAt).sizeInBytes();
-        if (LostBatch.is(batches, openedAt)) {
-            position.passLost(batch, context.partition().toString(), skipsLost);
-        } else if (batch.isControl()
-                || (batch.isTransactional()
-                        && reader.transactions()
-                                .isAborted(log.reader()::scan, segments.view().generation(), batch))) {
-            position.raise(batch.nextOffset());
-        } else {
-            batch.streamRecords();
-        }
+        openRecords(context.partition());
         return true;
+    }
+
+    @Override
+    boolean isAborted() {
+        return reader.transactions()
+                .isAborted(log.reader()::scan, segments.view().generation(), batch);
     }
 
     private void moveWindow() {

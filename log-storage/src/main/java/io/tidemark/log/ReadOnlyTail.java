@@ -2,16 +2,12 @@ package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.segment.Segment;
-import io.tidemark.log.tail.TailGuard;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.agrona.DirectBuffer;
@@ -23,7 +19,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * checks the files every 1 to 20 ms. A call may use batches that were read up to 20 ms before it, so it can notice a
  * deletion or truncation that much later. Not thread-safe, except for {@link #close()}.
  */
-public final class ReadOnlyTail implements AutoCloseable {
+public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
     private static final long PAUSE_MIN_NS = 1_000_000;
     private static final long REFRESH_NS = 20_000_000;
     /** At the log end, one read in so many lists the directory, to find a segment that starts after a gap. */
@@ -34,10 +30,6 @@ public final class ReadOnlyTail implements AutoCloseable {
     private final ReadOnlyLog log;
     private final DirectoryReader reader;
     private final NanoClock clock;
-    private final TailPosition position;
-    private final RecordBatch batch = new RecordBatch();
-    private final RecordCursor cursor = batch.cursor();
-    private final TailGuard guard = new TailGuard(this::discard);
     private final TransactionMarkers transactions = new TransactionMarkers();
     private final DirectBuffer empty = new UnsafeBuffer(new byte[0]);
     private DirectBuffer batches = empty;
@@ -46,14 +38,12 @@ public final class ReadOnlyTail implements AutoCloseable {
     private long readNs;
     private long truncatedTo = Long.MAX_VALUE;
     private int emptyReads;
-    private boolean isFlushedOnly;
-    private boolean skipsLost;
 
     ReadOnlyTail(ReadOnlyLog log, DirectoryReader reader, NanoClock clock, TailPosition position) {
+        super(position);
         this.log = log;
         this.reader = reader;
         this.clock = clock;
-        this.position = position;
     }
 
     /**
@@ -91,110 +81,35 @@ public final class ReadOnlyTail implements AutoCloseable {
         return log.bookmarkOf(position);
     }
 
-    /**
-     * Returns the next record, or empty if none arrives in time; see {@link LogTail#next}.
-     *
-     * @throws InterruptedException if the caller is interrupted while it waits
-     */
-    public Optional<LogRecord> next(Duration timeout) throws InterruptedException {
-        try {
-            return await(timeout) ? Optional.of(take()) : Optional.empty();
-        } finally {
-            guard.leave();
-        }
-    }
-
     /** Moves {@link #record()} to the next record, or returns false at the log end; see {@link LogTail#advance()}. */
+    @Override
     public boolean advance() {
         refresh();
-        if (!find()) {
-            return false;
-        }
-        position.set(cursor.offset() + 1);
-        return true;
+        return super.advance();
     }
 
-    /**
-     * Like {@link #advance()}, but waits for a record if necessary.
-     *
-     * @throws InterruptedException if the caller is interrupted while it waits
-     */
-    public boolean advance(Duration timeout) throws InterruptedException {
-        if (!await(timeout)) {
-            return false;
-        }
-        position.set(cursor.offset() + 1);
-        return true;
+    @Override
+    void leave() {
+        guard.leave();
     }
 
-    /** Returns this tail's single cursor, which is valid until the tail moves or is closed. Its buffer is a copy. */
-    public RecordCursor record() {
-        return cursor;
+    @Override
+    boolean isAborted() {
+        return transactions.isAborted(this::scan, position.generation(), batch);
     }
 
-    private LogRecord take() {
-        boolean isCopied = false;
-        try {
-            final LogRecord record = LogRecord.copyOf(cursor);
-            position.set(record.offset() + 1);
-            isCopied = true;
-            return record;
-        } finally {
-            if (!isCopied) {
-                discard();
-            }
-        }
+    /** This tail maps nothing, so the fault is the application's. */
+    @Override
+    StorageException unreadable(InternalError cause) {
+        throw cause;
     }
 
-    /**
-     * Passes the available records to a handler, waiting for the first if necessary; see {@link LogTail#poll}.
-     *
-     * @return the number of records
-     * @throws InterruptedException if the caller is interrupted while it waits
-     */
-    public int poll(RecordHandler handler, int recordsMax, Duration timeout) throws InterruptedException {
-        Objects.requireNonNull(handler, "handler");
-        if (recordsMax < 1) {
-            throw new IllegalArgumentException("recordsMax=" + recordsMax + " is below 1");
-        }
-        int count = 0;
-        try {
-            while (count < recordsMax && (count == 0 ? await(timeout) : find())) {
-                deliver(handler);
-                count++;
-            }
-            return count;
-        } finally {
-            guard.leave();
-        }
-    }
-
-    private void deliver(RecordHandler handler) {
-        final long offset = cursor.offset();
-        boolean isDelivered = false;
-        try {
-            // Set first, so that a handler can store the position after its record.
-            position.set(offset + 1);
-            handler.onRecord(cursor);
-            isDelivered = true;
-        } finally {
-            if (!isDelivered) {
-                position.set(offset);
-                discard();
-            }
-        }
-    }
-
-    List<LogRecord> take(int recordsMax) {
-        skipsLost = true;
-        return LogRecord.collect(recordsMax, () -> find() ? take() : null);
-    }
-
-    private boolean await(Duration timeout) throws InterruptedException {
+    @Override
+    boolean await(Duration timeout) throws InterruptedException {
         final long timeoutNs = TimeUnit.NANOSECONDS.convert(Objects.requireNonNull(timeout, "timeout"));
         final long startNs = refresh();
         long pauseNs = PAUSE_MIN_NS;
-        while (!find()) {
+        while (find() < 0) {
             long leftNs = timeoutNs - (clock.nanoTime() - startNs);
             if (leftNs <= 0) {
                 return false;
@@ -229,16 +144,20 @@ public final class ReadOnlyTail implements AutoCloseable {
         }
     }
 
-    /** Sets the cursor on the next record. An error skips no records. */
-    private boolean find() {
+    @Override
+    long find() {
         enter();
+        if (isTorn) {
+            discard();
+            isTorn = false;
+        }
         boolean isFound = false;
         try {
             boolean isRead = false;
             while (!nextBuffered()) {
                 isRead = true;
                 if (!readMore()) {
-                    return false;
+                    return -1;
                 }
             }
             if (isRead) {
@@ -246,7 +165,7 @@ public final class ReadOnlyTail implements AutoCloseable {
                 readNs = clock.nanoTime();
             }
             isFound = true;
-            return true;
+            return cursor.offset();
         } catch (final MissingCodecException e) {
             throw e;
         } catch (final InvalidBatchException e) {
@@ -319,12 +238,7 @@ public final class ReadOnlyTail implements AutoCloseable {
             }
             batchAt +=
                     batch.wrap(batches, batchAt, batches.capacity() - batchAt).sizeInBytes();
-            if (LostBatch.is(batches, batch.index())) {
-                position.passLost(batch, log.toString(), skipsLost);
-            } else if (!batch.isControl()
-                    && !(batch.isTransactional() && transactions.isAborted(this::scan, position.generation(), batch))) {
-                batch.streamRecords();
-            }
+            openRecords(log);
         }
     }
 
@@ -344,7 +258,8 @@ public final class ReadOnlyTail implements AutoCloseable {
         return false;
     }
 
-    private void discard() {
+    @Override
+    void discard() {
         batches = empty;
         batchAt = 0;
         cursor.finish();

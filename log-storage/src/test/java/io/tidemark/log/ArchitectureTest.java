@@ -5,7 +5,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyO
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -96,25 +95,6 @@ class ArchitectureTest {
             .resideInAnyPackage(
                     "io.tidemark.log.io..", "io.tidemark.log.thread", "java..", "org.agrona..", "org.jspecify..");
 
-    @ArchTest
-    static final ArchRule CHECKPOINTS_DEPEND_ON_LOWER_LAYERS_ONLY = classes()
-            .that()
-            .resideInAPackage("io.tidemark.log.checkpoint")
-            .should()
-            .onlyDependOnClassesThat()
-            .resideInAnyPackage(
-                    "io.tidemark.log",
-                    "io.tidemark.log.checkpoint",
-                    "io.tidemark.log.format",
-                    "io.tidemark.log.io",
-                    "io.tidemark.log.io.internal",
-                    "io.tidemark.log.layout",
-                    "io.tidemark.log.retention",
-                    "io.tidemark.log.segment",
-                    "java..",
-                    "org.agrona..",
-                    "org.jspecify..");
-
     /** The fakes are compiled with the library, but are not in its jar. */
     @ArchTest
     static final ArchRule LIBRARY_USES_NO_FIXTURES = noClasses()
@@ -123,30 +103,6 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAPackage("io.tidemark.log.io.fake");
-
-    /** The API package is exempt: it holds both the entry points and the exceptions that every layer throws. */
-    @ArchTest
-    static final ArchRule NO_PACKAGE_CYCLES =
-            slices().matching("io.tidemark.log.(*)..").should().beFreeOfCycles();
-
-    @ArchTest
-    static final ArchRule API_PACKAGE_HOLDS_ONLY_API = classes()
-            .that()
-            .resideInAPackage("io.tidemark.log")
-            .and()
-            .areTopLevelClasses()
-            .and()
-            .haveNameNotMatching(".*(InternalsImpl|package-info)")
-            .should()
-            .bePublic();
-
-    @ArchTest
-    static final ArchRule SEGMENTS_USE_NEITHER_RECOVERY_NOR_CHECKPOINTS = noClasses()
-            .that()
-            .resideInAPackage("io.tidemark.log.segment")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("io.tidemark.log.recovery", "io.tidemark.log.checkpoint");
 
     @ArchTest
     static final ArchRule ONLY_IO_ACCESSES_FILES = noClasses()

@@ -1,0 +1,199 @@
+package io.tidemark.log;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.log.state.CleanerProgress;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.write.ActiveSegment;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Holds the module's layers, and who may change the state of a log. */
+@AnalyzeClasses(packages = "io.tidemark.log", importOptions = ImportOption.DoNotIncludeTests.class)
+class StructureTest {
+    private static final String ROOT = "io.tidemark.log.";
+    private static final int CYCLE_MAX = 9;
+
+    /** From the top. A class uses only its own line and lower ones. */
+    private static final List<String> LAYERS = List.of(
+            "handles",
+            "store",
+            "core",
+            "clean",
+            "write tail",
+            "read",
+            "state",
+            "recovery readonly compaction integrity",
+            "checkpoint",
+            "segment",
+            "layout",
+            "values io format codec retention thread");
+
+    /** The other classes of the API package are values. */
+    private static final Set<String> HANDLES = Set.of(
+            "Log",
+            "LogStore",
+            "ReadOnlyLog",
+            "LogTail",
+            "ReadOnlyTail",
+            "TailLoop",
+            "LogSlice",
+            "LogPositions",
+            "LogProducers",
+            "StoreLife",
+            "MetadataCheckpoint",
+            "StandaloneLogRunner");
+
+    /** The methods that change an owner's state, and the classes that may call them. */
+    private static final Map<String, String> CALLERS = Map.ofEntries(
+            Map.entry("FlushPoint.raise", "BackgroundFlush LogFlusher LogTruncation"),
+            Map.entry("FlushPoint.lower", "LogTruncation"),
+            Map.entry("LogStatus.markClosed", "OpenLog"),
+            Map.entry("LogSegments.publishEnd", "LogAppender"),
+            Map.entry("LogSegments.changeEpochs", "LogAppender LogTruncation"),
+            Map.entry("LogSegments.roll", "ActiveSegment"),
+            Map.entry("LogSegments.beginTruncation", "LogTruncation"),
+            Map.entry("LogSegments.finishTruncation", "LogTruncation"),
+            Map.entry("LogSegments.advanceStart", "LogRetention"),
+            Map.entry("LogSegments.replaceSegments", "SegmentSwap"),
+            Map.entry("LogSettings.reconfigure", "StoredSettings"),
+            Map.entry("LogSettings.changeRetention", "LogStore"),
+            Map.entry("CleanerProgress.load", "LogLoader"),
+            Map.entry("CleanerProgress.store", "CompactionPass LogCleaner"),
+            Map.entry("CleanerProgress.storeRemovedBelow", "CompactionPass LogCleaner"),
+            Map.entry("CleanerProgress.resetAbove", "LogTruncation"),
+            Map.entry("CleanerProgress.limitTombstoneRemoval", "Log"),
+            Map.entry("CleanerProgress.raiseRemovedBelow", "Log"),
+            Map.entry("ActiveSegment.writerFor", "LogAppender"),
+            Map.entry("ActiveSegment.abandonWriter", "LogTruncation"));
+
+    private static final DescribedPredicate<JavaClass> OWNERS = JavaClass.Predicates.belongToAnyOf(
+            LogStatus.class,
+            LogSegments.class,
+            FlushPoint.class,
+            LogSettings.class,
+            CleanerProgress.class,
+            ActiveSegment.class);
+
+    @ArchTest
+    static final ArchRule NO_PACKAGE_CYCLES_WITHIN_A_LAYER =
+            slices().matching("io.tidemark.log.(*)..").should().beFreeOfCycles();
+
+    /** The failure is public because a thread without stack cannot call a method. */
+    @ArchTest
+    static final ArchRule OWNERS_HAVE_PRIVATE_FIELDS = fields().that()
+            .areDeclaredInClassesThat(OWNERS)
+            .and()
+            .areNotStatic()
+            .and()
+            .doNotHaveFullName(LogStatus.class.getName() + ".failure")
+            .should()
+            .bePrivate();
+
+    @ArchTest
+    static final ArchRule OWNERS_HAVE_NO_SETTERS =
+            noMethods().that().areDeclaredInClassesThat(OWNERS).should().haveNameMatching("set[A-Z].*");
+
+    @ArchTest
+    static final ArchRule ONLY_COMPOSERS_KEEP_ALL_OWNERS = noFields()
+            .that()
+            .areDeclaredInClassesThat()
+            .haveNameNotMatching(".*[.](OpenLog|LogCleaner)")
+            .should()
+            .haveRawType(LogOwners.class);
+
+    @ArchTest
+    static void shouldUseOnlyLowerLayers(JavaClasses classes) {
+        final List<String> upward = new ArrayList<>();
+        uses(classes)
+                .forEach((user, used) -> used.stream()
+                        .filter(other -> layerOf(other) < layerOf(user))
+                        .forEach(other -> upward.add(user + " -> " + other)));
+        assertEquals(List.of(), upward);
+    }
+
+    @ArchTest
+    static void shouldHaveOnlySmallCycles(JavaClasses classes) {
+        final Map<String, Set<String>> uses = uses(classes);
+        final Map<String, Set<String>> reach = new TreeMap<>();
+        uses.keySet().forEach(name -> reach.put(name, reachable(name, uses)));
+        reach.forEach((name, reached) -> {
+            final List<String> cycle = reached.stream()
+                    .filter(other -> reach.get(other).contains(name))
+                    .toList();
+            assertTrue(cycle.size() <= CYCLE_MAX, cycle::toString);
+        });
+    }
+
+    @ArchTest
+    static void shouldChangeStateOnlyFromTheListedClasses(JavaClasses classes) {
+        final Map<String, Set<String>> found = new TreeMap<>();
+        classes.forEach(type -> type.getCodeUnitAccessesFromSelf().forEach(call -> {
+            final String method = call.getTargetOwner().getSimpleName() + "." + call.getName();
+            if (CALLERS.containsKey(method) && !call.getTargetOwner().equals(type)) {
+                found.computeIfAbsent(method, name -> new TreeSet<>()).add(type.getSimpleName());
+            }
+        }));
+        CALLERS.forEach((method, callers) -> assertEquals(Set.of(callers.split(" ")), found.get(method), method));
+    }
+
+    /** Returns the dependencies between top-level classes, by their names within the module. */
+    private static Map<String, Set<String>> uses(JavaClasses classes) {
+        final Map<String, Set<String>> uses = new TreeMap<>();
+        for (final JavaClass type : classes) {
+            final Set<String> used = uses.computeIfAbsent(nameOf(type), name -> new TreeSet<>());
+            type.getDirectDependenciesFromSelf().stream()
+                    .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+                    .filter(target -> target.getName().startsWith(ROOT))
+                    .forEach(target -> used.add(nameOf(target)));
+        }
+        return uses;
+    }
+
+    private static String nameOf(JavaClass type) {
+        return type.getName().substring(ROOT.length()).replaceFirst("[$].*", "");
+    }
+
+    private static int layerOf(String name) {
+        final String part = name.contains(".")
+                ? name.substring(0, name.indexOf('.'))
+                : HANDLES.contains(name) ? "handles" : "values";
+        for (int i = 0; i < LAYERS.size(); i++) {
+            if (List.of(LAYERS.get(i).split(" ")).contains(part)) {
+                return i;
+            }
+        }
+        throw new AssertionError("add the package to the layers: " + name);
+    }
+
+    private static Set<String> reachable(String from, Map<String, Set<String>> uses) {
+        final Set<String> reached = new TreeSet<>(uses.get(from));
+        final Deque<String> pending = new ArrayDeque<>(reached);
+        while (!pending.isEmpty()) {
+            uses.get(pending.pop()).stream().filter(reached::add).forEach(pending::push);
+        }
+        return reached;
+    }
+}
