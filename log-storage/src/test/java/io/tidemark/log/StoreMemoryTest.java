@@ -37,7 +37,7 @@ class StoreMemoryTest {
         }
     }
 
-    private static long view().active().indexBytes(List<Log> logs) {
+    private static long activeIndexBytes(List<Log> logs) {
         return logs.stream()
                 .mapToLong(log -> log.core().view().active().indexBytes())
                 .sum();
@@ -56,7 +56,7 @@ class StoreMemoryTest {
 
             append(logs.get(0), 100_000, 1);
 
-            assertTrue(view().active().indexBytes(logs) < INDEX_BYTES, "bytes=" + view().active().indexBytes(logs));
+            assertTrue(activeIndexBytes(logs) < INDEX_BYTES, "bytes=" + activeIndexBytes(logs));
             assertReadable(logs.get(0), 997);
         }
     }
@@ -71,12 +71,12 @@ class StoreMemoryTest {
         try (LogStore store = withSmallIndexes()) {
             final List<Log> logs = open(store, 2, DENSE);
             logs.forEach(log -> append(log, 1, 1));
-            assertTrue(view().active().indexBytes(logs) > INDEX_BYTES);
+            assertTrue(activeIndexBytes(logs) > INDEX_BYTES);
 
             store.maintain();
             logs.forEach(Log::doOwnerWork);
 
-            assertTrue(view().active().indexBytes(logs) < INDEX_BYTES);
+            assertTrue(activeIndexBytes(logs) < INDEX_BYTES);
             assertEquals(1, store.memory().earlyRolls());
             assertEquals(0, logs.get(0).core().view().segmentCount() - 1);
             assertReadable(logs.get(1), 997);
