@@ -556,6 +556,7 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if not everything could be made durable; the log is closed nevertheless
      */
     public void closeLog(TopicPartition tp) {
+        Headroom.requireStack();
         final OpenLog log = logs.get(tp);
         if (log != null) {
             log.close();
@@ -607,6 +608,7 @@ public final class LogStore implements AutoCloseable {
     private boolean remove(TopicPartition tp, UUID topicId, String suffix) {
         Objects.requireNonNull(topicId, "topicId");
         requireOpen();
+        Headroom.requireStack();
         if (!busy.add(tp)) {
             throw new IllegalStateException("log is being opened: log=" + tp + "; wait for that first");
         }

@@ -363,12 +363,11 @@ public final class OpenLog implements SizeLimit.Counted {
         return Thread.holdsLock(closeLock);
     }
 
-    /** See {@code Log.close}. */
+    /** See {@code Log.close}. The caller has checked its stack. */
     public void close() {
         if (isClosingThread()) {
             return;
         }
-        Headroom.requireStack();
         synchronized (closeLock) {
             if (isReleased) {
                 return;
