@@ -8,7 +8,6 @@ import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
-import java.util.function.UnaryOperator;
 
 /**
  * Owns the segments, offsets and leader epochs that readers see, with one method for each of append, roll, truncation,
@@ -85,9 +84,25 @@ public final class LogSegments {
                 partition.toString(), offset, now.startOffset(), now.endOffset(), truncationOffset);
     }
 
-    public void changeEpochs(UnaryOperator<LeaderEpochs> change) {
+    /** Starts a leader epoch at an offset. */
+    public void startEpoch(int epoch, long startOffset) {
         synchronized (viewLock) {
-            epochs = change.apply(epochs);
+            epochs = epochs.with(epoch, startOffset);
+            changed.set();
+        }
+    }
+
+    /** Drops the epochs that start at or after an offset. */
+    public void truncateEpochs(long endOffset) {
+        synchronized (viewLock) {
+            epochs = epochs.truncatedTo(endOffset);
+            changed.set();
+        }
+    }
+
+    public void clearEpochs() {
+        synchronized (viewLock) {
+            epochs = LeaderEpochs.EMPTY;
             changed.set();
         }
     }

@@ -263,7 +263,7 @@ public final class LogAppender {
             final int epoch = BatchDescriptor.leaderEpoch(batches, at);
             if (epoch < segments.epochs().latest()) {
                 // Discard epochs in which this replica led but wrote nothing; only records constrain the epoch order.
-                segments.changeEpochs(epochs -> epochs.truncatedTo(end));
+                segments.truncateEpochs(end);
             }
             final int latest = segments.epochs().latest();
             if (baseOffset < end || epoch < latest || epoch > maxEpoch) {
@@ -278,7 +278,7 @@ public final class LogAppender {
             }
             rollForSizeLimit();
             if (epoch > latest) {
-                segments.changeEpochs(epochs -> epochs.with(epoch, baseOffset));
+                segments.startEpoch(epoch, baseOffset);
             }
             store(batches, at, size, baseOffset, epoch, false);
             announceMarker(batches, at);
@@ -334,8 +334,7 @@ public final class LogAppender {
                     + ", leaderEpoch=" + leaderEpoch + ", latestEpoch=" + latest + "; only a newer leader may append");
         }
         if (leaderEpoch > latest) {
-            final long end = end();
-            segments.changeEpochs(epochs -> epochs.with(leaderEpoch, end));
+            segments.startEpoch(leaderEpoch, end());
         }
     }
 

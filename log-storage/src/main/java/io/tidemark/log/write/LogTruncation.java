@@ -2,7 +2,6 @@ package io.tidemark.log.write;
 
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.TruncationHistory;
@@ -188,7 +187,11 @@ public final class LogTruncation {
             // After the files have changed and before an offset is reused. After a crash, the next open records it.
             SmallFile.commit(fileSystem, historyPath());
         }
-        segments.changeEpochs(epochs -> kept == 0 ? LeaderEpochs.EMPTY : epochs.truncatedTo(newEnd));
+        if (kept == 0) {
+            segments.clearEpochs();
+        } else {
+            segments.truncateEpochs(newEnd);
+        }
         final long start = kept == 0 ? newEnd : view.startOffset();
         if (kept == 0) {
             // The log is empty and its only file is durable.

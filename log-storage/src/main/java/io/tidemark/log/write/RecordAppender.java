@@ -23,6 +23,8 @@ public final class RecordAppender {
         context = owners.context();
 
         this.appender = appender;
+        // Now, because the first append may come with too little stack to initialize its classes.
+        encoder = context.isStandalone() ? new SingleRecordEncoder() : null;
     }
 
     /**

@@ -53,6 +53,9 @@ public final class WriterGuard {
     /** Held to change the owner, or to work on a log without one. */
     private final WriterLock lock = new WriterLock();
 
+    /** Created here, because linking a lambda on a nearly full stack throws {@link InternalError}. */
+    private final Supplier<Boolean> takeOwnership = this::takeOwnership;
+
     private volatile @Nullable Thread owner;
     /** Depth of the owner's nested calls. Written only by the owner. */
     private volatile int inside;
@@ -147,17 +150,19 @@ public final class WriterGuard {
 
     private void claim() {
         awaitOwnerEnd();
-        locked(() -> {
-            forgetEndedOwner();
-            final Thread other = owner;
-            if (other != null) {
-                throw new IllegalStateException("log is owned by another thread: log=" + partition + ", owner="
-                        + other.getName() + ", caller=" + Thread.currentThread().getName()
-                        + "; append from one thread, or call releaseOwnership() on the owner thread first");
-            }
-            owner = Thread.currentThread();
-            return true;
-        });
+        locked(takeOwnership);
+    }
+
+    private boolean takeOwnership() {
+        forgetEndedOwner();
+        final Thread other = owner;
+        if (other != null) {
+            throw new IllegalStateException("log is owned by another thread: log=" + partition + ", owner="
+                    + other.getName() + ", caller=" + Thread.currentThread().getName()
+                    + "; append from one thread, or call releaseOwnership() on the owner thread first");
+        }
+        owner = Thread.currentThread();
+        return true;
     }
 
     private void awaitOwnerEnd() {
