@@ -7,6 +7,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.metadata.AdminInboxJson;
+import io.tidemark.security.ClientAuth;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.wire.AdminSettings;
 import java.io.IOException;
@@ -74,6 +75,20 @@ final class ManualTest {
         BrokerConfig config = BrokerConfig.from(properties(example("reference/config.md", "properties")));
 
         assertEquals(9092, config.port());
+    }
+
+    @Test
+    void shouldLoadTheExampleForThreeHosts() throws IOException {
+        Properties keys = properties(example("operations/three-hosts.md", "properties")
+                .replace("/etc/tidemark", directory.toString().replace('\\', '/')));
+        for (String file : List.of("broker.pem", "cluster-ca.crt")) {
+            Files.createFile(directory.resolve(file));
+        }
+
+        BrokerConfig config = BrokerConfig.from(keys);
+
+        assertEquals(ClientAuth.REQUIRED, config.security().clientAuth());
+        assertTrue(config.coordinationSecurity().tls().isPresent());
     }
 
     @Test
