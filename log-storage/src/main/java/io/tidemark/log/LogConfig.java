@@ -17,13 +17,14 @@ import org.jspecify.annotations.Nullable;
  * configuration does not set explicitly, an existing log keeps its stored value. {@link Log#config()} has the result.
  *
  * @param segmentBytes maximum segment size, {@value #SEGMENT_BYTES_MIN} to {@value #SEGMENT_BYTES_MAX}; default 1 GiB;
- *     applies to new segments. Smaller segments give finer retention and shorter recovery, but more files.
+ *     applies to new segments. Smaller segments give finer retention and shorter recovery, but more files. A segment
+ *     rolls earlier if it is large against the disk or {@code retentionBytes}, or is mostly deleted.
  * @param indexIntervalBytes bytes between offset index entries, 1 or more; default 4 KiB
  * @param indexBytes maximum index file size, {@value #INDEX_BYTES_MIN} or more; default 10 MiB; a full index rolls the
  *     segment
  * @param batchBytesMax maximum batch size including the header, at most {@code segmentBytes}; default 1 MiB
  * @param extentBytes maximum bytes preallocated at once, a multiple of {@value #EXTENT_BYTES_MIN}; default 8 MiB. A
- *     segment's extents start at {@value #EXTENT_BYTES_MIN} bytes and double.
+ *     segment's extents start at {@value #EXTENT_BYTES_MIN} bytes, or at the size of a smaller log, and double.
  * @param timestampType the source of timestamps in leader appends; default {@link TimestampType#CREATE_TIME}. With
  *     {@link TimestampType#APPEND_TIME} the log stamps each batch and recomputes its checksum.
  * @param timestampDifferenceMax maximum difference, in either direction, between a batch's largest timestamp and the

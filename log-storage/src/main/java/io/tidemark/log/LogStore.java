@@ -227,8 +227,9 @@ public final class LogStore implements AutoCloseable {
         final TopicPartition tp = DirectoryLayout.STANDALONE;
         final UUID topicId = topicIdOf(tp).orElseGet(() -> assignTopicId(tp));
         final OpenLog log = openLog(tp, topicId, config, new LogUse(() -> Long.MAX_VALUE, isShared, true), true, false);
-        reserveFiles.keep();
-        return handleOf(log);
+        final Log handle = handleOf(log);
+        reserveFiles.keep(handle.sizeBytes());
+        return handle;
     }
 
     private UUID assignTopicId(TopicPartition tp) {

@@ -102,7 +102,7 @@ class AllocationTest {
         final LogStoreConfig settings =
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build();
         final LogConfig config = LogConfig.builder()
-                .segmentBytes(4 << 20)
+                .segmentBytes(1 << 20)
                 .indexIntervalBytes(1)
                 .retentionBytes(4 << 20)
                 .build();
@@ -115,7 +115,7 @@ class AllocationTest {
             final long before = allocated();
             final long bytes = appendMaintained(store, log, batch);
             final long maintenance = allocated() - before - bytes;
-            final long rolls = log.logStartOffset() / start;
+            final long rolls = (log.logStartOffset() - start) * batch.length() / config.segmentBytes();
             assertTrue(rolls >= 1 && bytes <= 8 * NOISE_BYTES, "allocated " + bytes);
             assertTrue(maintenance <= rolls * 3 * NOISE_BYTES, rolls + " rolls allocated " + maintenance);
         }

@@ -51,6 +51,8 @@ class FrequentFlushTest {
         try (LogStore store = open("live")) {
             final Log log = logOf(store);
             // Preallocates enough for the rest of the test.
+            append(log, 0, "x".repeat(20_000));
+            append(log, 0, "x".repeat(4096));
             commit(log, 1);
             assertEquals(1, commit(log, 1));
             assertEquals(16, commit(log, 16));

@@ -201,7 +201,8 @@ public final class CompactionPass {
                 config.cleanupPolicy().deletes() ? settings.retentionRules().ageMaxMs() : Long.MAX_VALUE;
         final LogFacts facts = retention.facts(context.storeClock().nowMs());
         final long endOffset = Math.min(filter.endOffset(), skipped.firstFrom(baseOffset));
-        return CompactionPolicy.mergeEnd(facts, baseOffset, endOffset, config.segmentBytes(), retentionMs);
+        final int segmentBytes = settings.segmentBytes(context.reserve().diskBytes(), facts.bytesWithout(0));
+        return CompactionPolicy.mergeEnd(facts, baseOffset, endOffset, segmentBytes, retentionMs);
     }
 
     private void begin(int number) {

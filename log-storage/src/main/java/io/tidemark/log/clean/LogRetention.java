@@ -11,6 +11,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.retention.LogFacts;
+import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.state.FlushPoint;
@@ -22,6 +23,7 @@ import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.SizeLimit;
 import io.tidemark.log.state.StoreClock;
+import io.tidemark.log.write.ActiveSegment;
 import io.tidemark.log.write.LogFlusher;
 import io.tidemark.log.write.SegmentRemoval;
 import io.tidemark.log.write.SnapshotFiles;
@@ -47,6 +49,7 @@ public final class LogRetention {
     private final LogSegments segments;
     private final FlushPoint flushPoint;
     private final LogSettings settings;
+    private final ActiveSegment activeSegment;
     private final LogFlusher flusher;
     private final SegmentRemoval removal;
     private final SnapshotFiles snapshots;
@@ -66,13 +69,19 @@ public final class LogRetention {
     /** Whether the map ran out of memory while it grew. It would then never grow again. */
     private boolean isMapOverfull;
 
-    public LogRetention(LogOwners owners, LogFlusher flusher, SegmentRemoval removal, SnapshotFiles snapshots) {
+    public LogRetention(
+            LogOwners owners,
+            ActiveSegment activeSegment,
+            LogFlusher flusher,
+            SegmentRemoval removal,
+            SnapshotFiles snapshots) {
         context = owners.context();
         status = owners.status();
         segments = owners.segments();
         flushPoint = owners.flushPoint();
         settings = owners.settings();
 
+        this.activeSegment = activeSegment;
         this.flusher = flusher;
         this.removal = removal;
         this.snapshots = snapshots;
@@ -132,15 +141,29 @@ public final class LogRetention {
         }
     }
 
-    /** Returns whether {@code retentionBytes} allows the oldest segment to be deleted. Takes constant time. */
+    /**
+     * Returns whether the log should be checked early: {@code retentionBytes} or the log start lets its oldest segment
+     * go, or needs a roll for that. Takes constant time.
+     */
     public boolean isOversized() {
+        if (status.isFailed()) {
+            return false;
+        }
         final LogView view = segments.view();
-        return view.segmentCount() > 1
-                && view.sizeBytes() - view.segment(0).size()
-                        >= settings.retentionRules().bytesMax()
-                && settings.config().cleanupPolicy().deletes()
-                && !status.isFailed()
-                && view.segment(1).baseOffset() <= context.retentionLimit().getAsLong();
+        final int oldestBytes = view.segment(0).size();
+        final long oldestEnd = view.segmentCount() > 1 ? view.segment(1).baseOffset() : view.endOffset();
+        final boolean isDeleted = oldestEnd <= view.startOffset() && oldestBytes >= RollPolicy.BYTES_MIN;
+        final boolean isExcess = view.segmentCount() > 1 && view.sizeBytes() - oldestBytes >= settings.retentionBytes();
+        return isActiveOversized()
+                || ((isDeleted || isExcess)
+                        && oldestEnd <= context.retentionLimit().getAsLong());
+    }
+
+    /** Only while there is no other segment, so that a log that cannot delete does not keep rolling. */
+    private boolean isActiveOversized() {
+        final LogView view = segments.view();
+        return view.segmentCount() == 1
+                && RollPolicy.exceedsRetention(view.active().size(), settings.retentionBytes());
     }
 
     /** Returns by how many bytes the log has grown since the last call, or 0 if it has shrunk. */
@@ -237,13 +260,16 @@ public final class LogRetention {
     }
 
     /**
-     * Whether the active segment is non-empty and old enough to roll. After a restart this uses the client's timestamp
-     * in the first batch; a wrong one mistimes one roll but deletes nothing.
+     * Whether the active segment is non-empty, and old or large enough to roll. After a restart this uses the client's
+     * timestamp in the first batch; a wrong one mistimes one roll but deletes nothing.
      */
     public boolean isActiveDue(long nowMs) {
         final Segment active = segments.view().active();
         if (active.size() == 0 || active.baseOffset() != activeBase) {
             return false;
+        }
+        if (isActiveOversized()) {
+            return true;
         }
         if (bornMs == UNKNOWN) {
             bornMs = firstTimestamp(active, nowMs);
@@ -384,6 +410,7 @@ public final class LogRetention {
         removal.retireExpired();
         removal.expire(segments.advanceStart(dropped, startOffset), dropped);
         context.callbacks().sizeLimit().invalidate();
+        activeSegment.requestRollIfMostlyDeleted();
         try {
             removal.removeExpired();
         } catch (final NoDescriptorException e) {

@@ -119,7 +119,7 @@ public final class OpenLog implements SizeLimit.Counted {
         removal = new SegmentRemoval(owners);
         snapshots = new SnapshotFiles(owners, reader);
         truncation = new LogTruncation(owners, active, removal, snapshots);
-        retention = new LogRetention(owners, flusher, removal, snapshots);
+        retention = new LogRetention(owners, active, flusher, removal, snapshots);
         closedSegments = new ClosedSegments(owners, corruption -> listener.mustFail(this, corruption));
         cleaner = new LogCleaner(
                 owners, reader, writes, retention, closedSegments, new SegmentSwap(owners, removal, snapshots));

@@ -246,7 +246,7 @@ final class ChannelHandle implements FileHandle {
         } catch (final ClosedChannelException e) {
             throw e;
         } catch (final IOException e) {
-            throw OsErrors.ofWrite(path, e);
+            throw OsErrors.ofMap(path, size, e);
         }
     }
 

@@ -2,9 +2,11 @@ package io.tidemark.log.io;
 
 import java.io.IOException;
 
-/** Thrown when the file system is full or a quota is exhausted. */
+/** Thrown when the file system is full, a quota is exhausted, or a file or mapping cannot grow. */
 public final class NoSpaceException extends IOException {
     private static final long serialVersionUID = 1L;
+
+    private final boolean isLimit;
 
     /**
      * Creates the exception.
@@ -13,7 +15,12 @@ public final class NoSpaceException extends IOException {
      * @param cause the cause
      */
     public NoSpaceException(String message, IOException cause) {
+        this(message, cause, false);
+    }
+
+    NoSpaceException(String message, IOException cause, boolean isLimit) {
         super(message, cause);
+        this.isLimit = isLimit;
     }
 
     /**
@@ -23,5 +30,16 @@ public final class NoSpaceException extends IOException {
      */
     public NoSpaceException(String message) {
         super(message);
+        isLimit = false;
+    }
+
+    /**
+     * Tests whether the cause is a limit on the size of a file or on mappings, so that freeing disk space does not
+     * help.
+     *
+     * @return true if the message names such a limit
+     */
+    public boolean isLimit() {
+        return isLimit;
     }
 }

@@ -75,6 +75,19 @@ final class OsErrors {
         }
     }
 
+    /** Classifies a failed mapping, which may have had to make the file longer. */
+    static IOException ofMap(Path file, int size, IOException e) {
+        // The JDK reports ENOMEM in this way, although the heap is not involved. The cause is therefore dropped.
+        if (e.getCause() instanceof OutOfMemoryError) {
+            return new NoSpaceException(
+                    "the process has no address space or no mapping left: file=" + file + ", wantedBytes=" + size
+                            + "; raise ulimit -v or vm.max_map_count, or lower segmentBytes or mappingsMax",
+                    new IOException(e.getMessage()),
+                    true);
+        }
+        return ofWrite(file, e);
+    }
+
     /** Classifies a failure to create an entry: with a valid, unused name in a writable directory, space is lacking. */
     static IOException ofCreate(Path path, IOException e) {
         if (!isUnspecific(e) || !Files.notExists(path) || !mayLackSpace(path, e)) {
@@ -149,6 +162,13 @@ final class OsErrors {
     }
 
     private static NoSpaceException noSpace(Path path, IOException e) {
+        if (reasonOf(e).contains("File too large")) {
+            return new NoSpaceException(
+                    "the file has reached the size that the process or the file system allows: file=" + path
+                            + "; raise ulimit -f or lower segmentBytes; cause=" + e.getMessage(),
+                    e,
+                    true);
+        }
         return new NoSpaceException("no space left: file=" + path + ", cause=" + e.getMessage(), e);
     }
 }

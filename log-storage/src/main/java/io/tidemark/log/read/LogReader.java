@@ -197,7 +197,7 @@ public final class LogReader {
      */
     private boolean take(Segment segment, MappedFile mapping, int from, int maxBytes, long bound, SliceLease into) {
         final DirectBuffer buffer = mapping.buffer();
-        // A writer may have opened the segment and appended since this read-only mapping was acquired.
+        // A writer may have mapped the segment again and appended since this mapping was acquired.
         final int size = Math.min(segment.size(), buffer.capacity());
         final long target = from + (long) (buffer instanceof FileView file ? file.limit(maxBytes) : maxBytes);
         final long baseOffset = BatchDescriptor.baseOffset(buffer, from);

@@ -15,6 +15,7 @@ public final class DiskReserve {
     private final Path directory;
     private final long reserveBytes;
     private final boolean isCopyOnWrite;
+    private final long diskBytes;
     private long grantable;
     private volatile boolean isLow;
 
@@ -24,6 +25,20 @@ public final class DiskReserve {
         this.directory = directory;
         this.reserveBytes = reserveBytes;
         this.isCopyOnWrite = fileSystem.isCopyOnWrite(directory);
+        this.diskBytes = sizeOfDisk(fileSystem, directory);
+    }
+
+    private static long sizeOfDisk(FileSystem fileSystem, Path directory) {
+        try {
+            return fileSystem.totalBytes(directory);
+        } catch (final IOException e) {
+            return Long.MAX_VALUE;
+        }
+    }
+
+    /** Returns the size that the disk had when the store was opened, or {@link Long#MAX_VALUE} if it is unknown. */
+    public long diskBytes() {
+        return diskBytes;
     }
 
     /** Whether a write can run out of space even in preallocated blocks. */

@@ -8,8 +8,10 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoSpaceException;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -143,6 +145,10 @@ public final class Segment {
         return directory.cache();
     }
 
+    FileSystem fileSystem() {
+        return directory.fileSystem();
+    }
+
     public int size() {
         // Acquire: pairs with the release in publish, so that the bytes below the size are seen.
         return (int) SIZE.getAcquire(this);
@@ -158,7 +164,8 @@ public final class Segment {
     }
 
     /**
-     * Takes a reference of the mapping, and maps the file when it is not mapped.
+     * Takes a reference of the mapping, and maps the file when it is not mapped. It covers every {@link #size()} that
+     * was read before this call, but not always a later one.
      *
      * @return the mapping, to be released; null when the segment was retired
      */
@@ -192,6 +199,19 @@ public final class Segment {
         return entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);
     }
 
+    /** Returns a lower bound for the bytes of the batches below an offset. It is 0 unless the segment is open. */
+    public int bytesBelow(long offset) {
+        final MappedFile lease = offset > baseOffset ? acquireIfOpen() : null;
+        if (lease == null) {
+            return 0;
+        }
+        try {
+            return Math.max(0, scanStart(offset));
+        } finally {
+            lease.release();
+        }
+    }
+
     private synchronized boolean mapOnDemand() {
         if (retired) {
             return false;
@@ -207,7 +227,12 @@ public final class Segment {
                 mapping = opened.map(bytes, false);
                 isWritable = false;
             } catch (final IOException e) {
-                throw new StorageException("segment cannot be mapped: file=" + path() + "; check the disk", e);
+                throw new StorageException(
+                        "segment cannot be mapped: "
+                                + (e instanceof NoSpaceException full && full.isLimit()
+                                        ? e.getMessage()
+                                        : "file=" + path() + "; check the disk"),
+                        e);
             }
         }
         return true;
@@ -239,19 +264,25 @@ public final class Segment {
     }
 
     /** Returns the mapping for a writer, which is empty if the file is not mapped. */
-    MappedFile mapForAppend(FileHandle open, int capacity) throws IOException {
-        return source == null ? open.map(capacity, true) : emptyMapping(source);
+    MappedFile mapForAppend(FileHandle open, int bytes) throws IOException {
+        return source == null ? open.map(bytes, true) : emptyMapping(source);
     }
 
-    /** Installs the writer's mapping, taking over the caller's reference, and protects it from eviction. */
+    /**
+     * Installs the writer's mapping, taking over the caller's reference, and protects it from eviction. Leases on the
+     * mapping before it remain valid.
+     */
     synchronized void pin(MappedFile writable) {
         final MappedFile before = mapping;
+        if (before != null) {
+            // First, because it allocates.
+            remember(before);
+        }
         mapping = writable;
         isWritable = source == null;
         pinned = true;
         if (before != null) {
             before.release();
-            remember(before);
         }
     }
 

@@ -8,6 +8,8 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.StoreFileSystem;
+import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -20,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  * channel. The mapping is written only where zeros have allocated the blocks, so a full disk causes an exception and
  * never a SIGBUS.
  *
+ * <p>The file and its mapping grow in steps. The owner maps the file again before it writes beyond the mapping, and
+ * readers keep the old mapping until they release it. Preallocation stops at the end of the mapping, so that no page is
+ * prepared twice.
+ *
  * <p>Only the owner thread writes. The maintenance thread preallocates, as does the owner when it runs out of space.
  * The monitor serializes writes beyond the allocated part, and is not taken by a write that has room.
  */
@@ -28,14 +34,16 @@ public final class SegmentWriter {
      * How segments are written.
      *
      * @param segmentBytes maximum size of a segment
+     * @param logBytes what the log holds, from which the first mapping and extent follow
      * @param indexIntervalBytes bytes of batches between two index entries
-     * @param extentMin bytes of the first extent
+     * @param extentMin bytes of the first extent, unless the log is smaller
      * @param extentMax bytes of the largest extent
      * @param reserve the reserve that is asked before blocks are written
      * @param isGathering whether batches are collected and written through the channel, not stored into the mapping
      */
     public record Settings(
             int segmentBytes,
+            long logBytes,
             int indexIntervalBytes,
             int extentMin,
             int extentMax,
@@ -43,6 +51,10 @@ public final class SegmentWriter {
             boolean isGathering) {}
 
     private static final int PAGE = 4096;
+    private static final int MAPPED_MIN = 1 << 20;
+    /** Each step unmaps the written pages, which readers then fault in again, so there should be few. */
+    private static final int MAPPED_FACTOR = 4;
+
     private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
     /**
      * Minimum length written through the channel. On Linux 6.18 with ext4, the first store to a mapped page costs 6.1
@@ -77,8 +89,11 @@ public final class SegmentWriter {
     /** Holds the gathered batches. Other writes borrow one from the store. */
     private final @Nullable ChannelWriter gatherer;
 
-    private final MappedFile mapping;
-    private final UnsafeBuffer buffer;
+    /** The mapping, whose reference the segment holds. The appender replaces it under the monitor. */
+    private UnsafeBuffer buffer = new UnsafeBuffer();
+    /** The end of the mapping, or the capacity if the file is not mapped. Guarded by this. */
+    private int mapped;
+
     private final int capacity;
     /** Extents grow with the bytes written since this size, so reopening a large segment preallocates little. */
     private final int initialSize;
@@ -142,12 +157,54 @@ public final class SegmentWriter {
         index = new IndexBuilder(
                 existing, segment.times(), segment.baseOffset(), settings.indexIntervalBytes(), size - indexed);
         gatherer = gathers() ? new ChannelWriter() : null;
-        mapping = segment.mapForAppend(file, capacity);
-        buffer = mapping.buffer();
         allocated = size;
         initialSize = size;
+        map(size);
+    }
+
+    /** Maps the file at least up to a position. Near a limit of the process, it takes a small step. */
+    private void map(int end) throws IOException {
+        long step = MAPPED_MIN;
+        while (step < Math.max(end, settings.logBytes())) {
+            step *= MAPPED_FACTOR;
+        }
+        final int wanted = segment.isCopied() ? capacity : (int) Math.min(capacity, step);
+        try {
+            mapExactly(wanted);
+        } catch (final NoSpaceException e) {
+            final long least = ((end + end / 8L) / MAPPED_MIN + 1) * MAPPED_MIN;
+            if (!e.isLimit() || least >= wanted) {
+                throw e;
+            }
+            mapExactly((int) least);
+        }
+    }
+
+    private void mapExactly(int bytes) throws IOException {
+        final MappedFile mapping = segment.mapForAppend(file, bytes);
+        // Before the old mapping is released, so that no Error leaves this writer with unmapped memory.
+        buffer = mapping.buffer();
         // Taken over by the segment, which keeps it until it is rolled, truncated or closed.
         segment.pin(mapping);
+        mapped = bytes;
+    }
+
+    /** Makes the mapping cover a position. The appender's, under the monitor. */
+    private void cover(int end) throws IOException {
+        if (end > mapped) {
+            Headroom.requireStack();
+            map(end);
+        }
+    }
+
+    /** Called before the file takes space up to a position. The first block of a log needs no reserve. */
+    private void keepReserveFor(int end) {
+        StoreFileSystem.keepReserveFor(segment.fileSystem(), settings.logBytes() + end - initialSize - PAGE);
+    }
+
+    /** A small log preallocates no more than it holds. */
+    private int extentMin() {
+        return (int) Math.min(settings.extentMin(), roundedUp(Math.max(Math.max(1, allocated), settings.logBytes())));
     }
 
     public Segment segment() {
@@ -186,10 +243,14 @@ public final class SegmentWriter {
 
     private synchronized void allocate(int end) throws IOException {
         if (end > allocated) {
-            stalls = stalls + 1;
-            final int extentMin = settings.extentMin();
+            final int extentMin = extentMin();
+            // Not counted if maintenance had to stop at the end of the mapping, or takes small steps for a small log.
+            if (allocated < mapped && (allocated == 0 || extentMin == settings.extentMin())) {
+                stalls = stalls + 1;
+            }
             final long extents = (end - (long) allocated + extentMin - 1) / extentMin;
-            final int to = (int) Math.min(capacity, roundedUp(allocated + extents * extentMin));
+            cover(Math.min(capacity, end));
+            final int to = (int) Math.min(mapped, roundedUp(allocated + extents * extentMin));
             settings.reserve().take(to - (long) allocated);
             extend(to);
         }
@@ -210,12 +271,12 @@ public final class SegmentWriter {
         if (stopped
                 || !isFilling
                 || used == 0
-                || from >= capacity
+                || from >= mapped
                 || from - used >= Math.min(settings.extentMax(), (from - initialSize + 1) / 2)) {
             return 0;
         }
-        final long extent = Math.max(settings.extentMin(), Math.min(settings.extentMax(), from - initialSize));
-        final int to = (int) Math.min(capacity, roundedUp(from + extent));
+        final long extent = Math.max(extentMin(), Math.min(settings.extentMax(), from - initialSize));
+        final int to = (int) Math.min(mapped, roundedUp(from + extent));
         if (!settings.reserve().tryTake(to - (long) from)) {
             // Not an error: there is still room, and an append requests a smaller extent.
             return 0;
@@ -231,6 +292,7 @@ public final class SegmentWriter {
     /** Allocates blocks by writing zeros. If appends use the mapping, also touches each page to take its fault here. */
     private void extend(int to) throws IOException {
         final int step = stalls >= LARGE_STEP_STALLS_MIN && !settings.isGathering() ? LARGE_STEP : STEP;
+        keepReserveFor(to);
         int at = allocated;
         while (at < to) {
             final int end = at + Math.min(step - at % step, to - at);
@@ -368,7 +430,9 @@ public final class SegmentWriter {
         }
         synchronized (this) {
             final int end = Math.max(allocated, segment.size() + length);
+            cover(end);
             settings.reserve().take(end - (long) allocated);
+            keepReserveFor(end);
             writeParts(channel, batch, from, length, staged);
             allocated = end;
         }

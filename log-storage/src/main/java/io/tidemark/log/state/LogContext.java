@@ -58,6 +58,9 @@ public record LogContext(
      * @return to be thrown by the caller
      */
     public DiskFullException diskFull(NoSpaceException cause) {
+        if (cause.isLimit()) {
+            return new DiskFullException("batch was not appended: log=" + partition + "; " + cause.getMessage(), cause);
+        }
         return new DiskFullException(
                 "no space left to append: log=" + partition + ", directory=" + files.directory()
                         + "; nothing of the batch was stored, free some space and append again; " + cause.getMessage(),

@@ -2,6 +2,7 @@ package io.tidemark.log.state;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.retention.RollPolicy;
 
 /** Owns the configuration in force for an open log. Thread-safe. */
 public final class LogSettings {
@@ -25,6 +26,16 @@ public final class LogSettings {
 
     public RetentionRules retentionRules() {
         return retentionRules;
+    }
+
+    /** Returns the size of a new or merged segment. */
+    public int segmentBytes(long diskBytes, long logBytes) {
+        return RollPolicy.segmentBytes(config.segmentBytes(), retentionBytes(), diskBytes, logBytes);
+    }
+
+    /** Returns the size down to which retention deletes, which is {@link Long#MAX_VALUE} if the policy does not. */
+    public long retentionBytes() {
+        return config.cleanupPolicy().deletes() ? retentionRules.bytesMax() : Long.MAX_VALUE;
     }
 
     /** Replaces the retention of the configuration, until that changes. */

@@ -1,5 +1,6 @@
 package io.tidemark.log.write;
 
+import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogDurability;
 import io.tidemark.log.io.FileSystem;
@@ -75,6 +76,14 @@ public final class ActiveSegment {
         rollRequested = true;
     }
 
+    /** Lets the next append start a segment, if that soon frees most of this one. Never blocks. */
+    public void requestRollIfMostlyDeleted() {
+        final LogView view = segments.view();
+        if (RollPolicy.isMostlyDeleted(view.active().size(), view.active().bytesBelow(view.startOffset()))) {
+            requestRoll();
+        }
+    }
+
     void requestPark() {
         parkRequested = true;
     }
@@ -134,6 +143,7 @@ public final class ActiveSegment {
             writer = writerOf(segments.view().active(), segments.view().active().size() == 0 ? length : 0);
             fileCheck.track(writer.segment());
             use(writer);
+            requestRollIfMostlyDeleted();
         }
 
         if (rollRequested) {
@@ -159,12 +169,14 @@ public final class ActiveSegment {
 
     /** A batch above the segment size gets a segment of its own. */
     private SegmentWriter writerOf(Segment segment, int firstBatchBytes) throws IOException {
-        final int segmentBytes =
-                context.files().cache().segmentBytes(settings.config().segmentBytes(), segments.view());
+        final LogView view = segments.view();
+        final int wanted = settings.segmentBytes(context.reserve().diskBytes(), view.sizeBytes());
+        final int segmentBytes = context.files().cache().segmentBytes(wanted, view);
         return new SegmentWriter(
                 segment,
                 new SegmentWriter.Settings(
                         Math.max(segmentBytes, firstBatchBytes),
+                        view.sizeBytes(),
                         settings.config().indexIntervalBytes(),
                         LogConfig.EXTENT_BYTES_MIN,
                         settings.config().extentBytes(),

@@ -39,7 +39,7 @@ public final class MemoryFileSystem implements FileSystem {
     private long ids;
     private int mappings;
 
-    /** Creates an empty file system. A file can grow to {@code mappedBytesMin} while it is mapped. */
+    /** Creates an empty file system. A file can grow to {@code mappedBytesMin} beyond its mapping. */
     public MemoryFileSystem(int mappedBytesMin) {
         this.mappedBytesMin = mappedBytesMin;
         nodes.put(Path.of("/").toAbsolutePath(), new Node(true));
@@ -370,6 +370,10 @@ public final class MemoryFileSystem implements FileSystem {
                     requireWritable();
                 } else if (size > node.size) {
                     throw new IOException("the file is shorter than its mapping: size=" + node.size);
+                }
+                if (writable && size > node.bytes.length) {
+                    // Older mappings keep the bytes that they show now, and a log changes none of those.
+                    node.bytes = Arrays.copyOf(node.bytes, Math.max(size, mappedBytesMin));
                 }
                 node.reserve(Math.max(size, mappedBytesMin));
                 node.size = Math.max(node.size, size);

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 
 /**
  * Files that hold blocks and inodes for the metadata that a log must write to free a full disk. They are deleted one at
- * a time, so that another program can take little of the space, and are never flushed. Thread-safe; I/O runs under the
+ * a time, so that another program can take little of the space, and are never flushed. There is one for each 4 KiB of the log, so they take no more space than deleting its records would free. Thread-safe; I/O runs under the
  * monitor, which is taken last.
  */
 public final class ReserveFiles {
@@ -31,7 +31,8 @@ public final class ReserveFiles {
     /** Whether files are missing that this store should create. */
     private volatile boolean isShort;
 
-    private boolean isKept;
+    /** How many files to keep, or -1 if this store keeps none. Written under the monitor. */
+    private volatile int wanted = -1;
 
     ReserveFiles(FileSystem disk, Path dataDirectory, DirectoryOwnership ownership) {
         this.disk = disk;
@@ -39,11 +40,28 @@ public final class ReserveFiles {
         directory = dataDirectory.resolve(DIRECTORY);
     }
 
-    /** Creates the files, and again after each use. Without this call, only those of an earlier run are used. */
-    public synchronized void keep() {
-        isKept = true;
-        isShort = true;
+    /** Creates the files for a log of this size, and again after each use. Without this call, only those of an earlier run are used. */
+    public synchronized void keep(long logBytes) {
+        wanted = Math.max(0, wanted);
+        // A log that has shrunk keeps its files.
+        while (wanted < FILES && disk.exists(fileOf(wanted))) {
+            wanted++;
+        }
+        isShort = wanted > 0;
+        growTo(logBytes);
         refill();
+    }
+
+    /** Adds files for a log that has grown, if this store keeps any. */
+    void growTo(long logBytes) {
+        final int files = (int) Math.min(FILES, logBytes / FILE_BYTES);
+        if (wanted >= 0 && files > wanted) {
+            synchronized (this) {
+                wanted = Math.max(wanted, files);
+                isShort = true;
+                refill();
+            }
+        }
     }
 
     /** Repeats a change that found no space, with one more file deleted each time, down to {@code keptFiles}. */
@@ -52,7 +70,7 @@ public final class ReserveFiles {
         for (int number = FILES - 1; number >= keptFiles; number--) {
             ownership.requireLock();
             if (disk.exists(fileOf(number)) && disk.delete(fileOf(number))) {
-                isShort = isKept;
+                isShort = wanted > 0;
                 try {
                     change.run();
                     return;
@@ -84,7 +102,7 @@ public final class ReserveFiles {
         if (!disk.isDirectory(directory)) {
             disk.createDirectories(directory);
         }
-        for (int number = 0; number < FILES; number++) {
+        for (int number = 0; number < wanted; number++) {
             final Path path = fileOf(number);
             if (!disk.exists(path) || disk.sizeOf(path) < FILE_BYTES) {
                 // Not zeros, which a file system may compress.

@@ -1,0 +1,37 @@
+package io.tidemark.log.retention;
+
+/**
+ * Decides when a segment rolls before it has {@code segmentBytes}. Only whole segments free space, so a segment must be
+ * small against the disk and against what the log keeps. A roll deletes nothing.
+ */
+public final class RollPolicy {
+    /** No rule here rolls a smaller segment, because a roll costs several files and fsyncs. */
+    public static final int BYTES_MIN = 1 << 20;
+
+    private static final int RETENTION_PART = 4;
+    private static final int DISK_PART = 16;
+    /** While nothing can be deleted, the number of segments grows only with the logarithm of the log's size. */
+    private static final int LOG_PART = 64;
+
+    private RollPolicy() {}
+
+    /**
+     * Returns the size of a log's next segment.
+     *
+     * @param retentionBytes {@link Long#MAX_VALUE} if the log is not limited by size
+     */
+    public static int segmentBytes(int configured, long retentionBytes, long diskBytes, long logBytes) {
+        final long part = Math.min(retentionBytes / RETENTION_PART, diskBytes / DISK_PART);
+        return (int) Math.min(configured, Math.max(part, Math.max(BYTES_MIN, logBytes / LOG_PART)));
+    }
+
+    /** Whether the active segment is mostly below the log start. It can be deleted soon if it rolls now. */
+    public static boolean isMostlyDeleted(long activeBytes, long deletedBytes) {
+        return deletedBytes >= Math.max(BYTES_MIN, activeBytes / 2);
+    }
+
+    /** Whether the active segment alone exceeds {@code retentionBytes}, as it can after that was lowered. */
+    public static boolean exceedsRetention(long activeBytes, long retentionBytes) {
+        return activeBytes > Math.max(BYTES_MIN, retentionBytes);
+    }
+}
