@@ -7,6 +7,7 @@ import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.state.FlushPoint;
@@ -76,7 +77,7 @@ public final class LogPositions {
         final Path logDirectory = context.files().directory();
         try {
             TruncationHistory.prepare(fileSystem, logDirectory, segments.view().endOffset());
-            SmallFile.commit(fileSystem, logDirectory.resolve(TruncationHistory.FILE_NAME));
+            SmallFile.commit(fileSystem, LogFile.TRUNCATIONS.in(logDirectory));
         } catch (final NoSpaceException e) {
             // The log must open on a full disk, so that records can be deleted.
             System.getLogger(Log.class.getName())

@@ -8,6 +8,7 @@ import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.io.internal.DirectoryOwnership;
 import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.io.internal.StoreFileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
@@ -182,8 +183,13 @@ public final class LogStore implements AutoCloseable {
         final FileSystem files = WindowsFileSystem.adapt(fileSystem);
         final DirectoryOwnership lock = StoreLock.take(files, dir);
         try {
-            final LogStore store =
-                    new LogStore(dir, config, new StoreFileSystem(files, dir, lock), epochClock, nanoClock, lock);
+            final LogStore store = new LogStore(
+                    dir,
+                    config,
+                    new StoreFileSystem(files, LogFile.RESERVE.in(dir), lock),
+                    epochClock,
+                    nanoClock,
+                    lock);
             store.removal.cleanUpAtStartup();
             return store;
         } catch (final IOException | StorageException e) {

@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -17,12 +18,11 @@ public record MetadataCheckpoint(long incarnation, long sequence) {
     /** The checkpoint of a data directory that has none. */
     public static final MetadataCheckpoint NONE = new MetadataCheckpoint(0, 0);
 
-    private static final String FILE_NAME = "tidemark.metadata-checkpoint";
     private static final Pattern FORMAT = Pattern.compile("version=1\nincarnation=(\\d{1,18})\nsequence=(\\d{1,18})\n");
 
     /** Returns {@link #NONE} if the file is missing or corrupt. */
     static MetadataCheckpoint read(FileSystem fileSystem, Path directory) throws IOException {
-        final String text = SmallFile.readSealed(fileSystem, directory.resolve(FILE_NAME));
+        final String text = SmallFile.readSealed(fileSystem, LogFile.METADATA_CHECKPOINT.in(directory));
         final Matcher fields = FORMAT.matcher(text == null ? "" : text);
         return fields.lookingAt()
                 ? new MetadataCheckpoint(Long.parseLong(fields.group(1)), Long.parseLong(fields.group(2)))
@@ -32,7 +32,7 @@ public record MetadataCheckpoint(long incarnation, long sequence) {
     void write(FileSystem fileSystem, Path directory) throws IOException {
         SmallFile.replaceSealed(
                 fileSystem,
-                directory.resolve(FILE_NAME),
+                LogFile.METADATA_CHECKPOINT.in(directory),
                 "version=1\nincarnation=" + incarnation + "\nsequence=" + sequence + "\n");
     }
 }

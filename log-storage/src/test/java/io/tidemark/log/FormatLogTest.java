@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -120,7 +120,7 @@ class FormatLogTest {
         final FormatLog found = FormatLog.read(data, NAME, machine);
         final FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot(boot);
-        truncated += Directories.describe(data).contains(SegmentFileName.TRUNCATED) ? 1 : 0;
+        truncated += Directories.describe(data).contains(LogFile.TRUNCATED.text()) ? 1 : 0;
         final LogStore store = CrashScript.open(data, disk);
         final Optional<UUID> topic = store.topicIdOf(CrashScript.PARTITION);
         assertEquals(topic.isPresent(), found != null, what);
@@ -149,14 +149,14 @@ class FormatLogTest {
 
     private static List<Path> segments(Path data) throws IOException {
         try (Stream<Path> files = Files.list(data.resolve(NAME))) {
-            return files.filter(file -> file.toString().endsWith(SegmentFileName.LOG))
+            return files.filter(file -> file.toString().endsWith(LogFile.SEGMENT.text()))
                     .sorted()
                     .toList();
         }
     }
 
     private static long baseOf(Path segment) {
-        return SegmentFileName.baseOffset(segment.getFileName().toString(), SegmentFileName.LOG);
+        return LogFile.SEGMENT.offsetOf(segment.getFileName().toString());
     }
 
     // Each rule for the end of a log is met, above and below the recovery point, whether the machine stopped or not.
@@ -238,8 +238,7 @@ class FormatLogTest {
             case LOST -> Files.delete(segment);
             case ZEROS_BEHIND -> Files.write(segment, new byte[100], StandardOpenOption.APPEND);
             case NEXT_SEGMENT_BEHIND -> Files.write(segment, Files.readAllBytes(next), StandardOpenOption.APPEND);
-            case REACHES_INTO_NEXT ->
-                Files.move(next, next.resolveSibling(SegmentFileName.of(baseOf(next) - 1, SegmentFileName.LOG)));
+            case REACHES_INTO_NEXT -> Files.move(next, next.resolveSibling(LogFile.SEGMENT.nameAt(baseOf(next) - 1)));
             case LOWER_EPOCH -> {
                 // Of the second batch; the checksum does not cover it.
                 final int second = 12 + ByteBuffer.wrap(bytes).getInt(8);
@@ -247,8 +246,7 @@ class FormatLogTest {
                 Files.write(segment, bytes);
             }
             case EMPTY_SEGMENT_ABOVE_THE_END ->
-                Files.createFile(
-                        next.resolveSibling(SegmentFileName.of(100_000 + random.nextInt(9), SegmentFileName.LOG)));
+                Files.createFile(next.resolveSibling(LogFile.SEGMENT.nameAt(100_000 + random.nextInt(9))));
             case RECOVERY_POINT_ABOVE_THE_END ->
                 Files.write(segments.get(segments.size() - 1), new byte[100], StandardOpenOption.APPEND);
         }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -326,9 +326,7 @@ class ProducerSnapshotTest {
             theirs.appendAsLeader(idempotent(next), 5);
             assertEquals(end + 1, theirs.logEndOffset(), "Kafka stored a repetition");
             theirs.close();
-            final Path newest = directory
-                    .resolve(PARTITION.toString())
-                    .resolve(SegmentFileName.of(end + 1, SegmentFileName.SNAPSHOT));
+            final Path newest = directory.resolve(PARTITION.toString()).resolve(LogFile.SNAPSHOT.nameAt(end + 1));
             final ProducerSnapshot snapshot = Objects.requireNonNull(
                     ProducerSnapshot.decode(end + 1, ByteBuffer.wrap(Files.readAllBytes(newest))));
             final Map<Long, List<String>> known = new TreeMap<>();

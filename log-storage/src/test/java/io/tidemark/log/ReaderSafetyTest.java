@@ -12,6 +12,7 @@ import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.readonly.DirectoryReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -217,7 +218,7 @@ class ReaderSafetyTest {
                 ReadOnlyLog reader = Log.openReadOnly(root);
                 ReadOnlyTail tail = reader.tail(3)) {
             append(log, 10);
-            Files.writeString(root.resolve("log-0").resolve(TruncationHistory.FILE_NAME), "version=1\n");
+            Files.writeString(root.resolve("log-0").resolve(LogFile.TRUNCATIONS.text()), "version=1\n");
             log.truncateTo(8);
             assertThrows(OffsetOutOfRangeException.class, () -> tail.next(Duration.ZERO));
             assertEquals(5, reader.read(3, 100).size());

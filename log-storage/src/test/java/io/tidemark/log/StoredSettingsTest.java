@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("windows")
 class StoredSettingsTest {
     private static final UUID ID = new UUID(1, 2);
-    private static final Path FILE = DATA.resolve("table-0").resolve(SettingsFile.FILE_NAME);
+    private static final Path FILE = DATA.resolve("table-0").resolve(LogFile.SETTINGS.text());
     private static final LogConfig ALL = LogConfig.builder()
             .cleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE)
             .retentionAge(LogConfig.FOREVER)
@@ -148,7 +148,7 @@ class StoredSettingsTest {
         }
         deleteAsIfNeverStored();
         if (!sign.equals("checkpoint")) {
-            disk.delete(FILE.resolveSibling(CleanerCheckpoint.FILE_NAME));
+            disk.delete(FILE.resolveSibling(LogFile.CLEANER.text()));
         }
 
         for (int open = 1; open <= 2; open++) {
@@ -201,7 +201,7 @@ class StoredSettingsTest {
         table.store.openReplica(other, ID, ALL, () -> 0);
         table.store.reconfigure(other, ALL.toBuilder().retentionBytes(1).build());
         table.close();
-        assertFalse(disk.exists(DATA.resolve("other-0").resolve(SettingsFile.FILE_NAME)));
+        assertFalse(disk.exists(DATA.resolve("other-0").resolve(LogFile.SETTINGS.text())));
     }
 
     @Test

@@ -23,7 +23,6 @@ import java.util.stream.Collectors;
  */
 public record CleanerCheckpoint(
         long cleanedOffset, long firstTombstone, long tombstoneLimit, List<Pass> passes, long removedBelow) {
-    public static final String FILE_NAME = LogFile.CLEANER.text();
     public static final CleanerCheckpoint EMPTY = new CleanerCheckpoint(0, 0, 0, List.of(), 0);
 
     private static final int PASSES_MAX = 32;
@@ -88,7 +87,7 @@ public record CleanerCheckpoint(
                 .collect(Collectors.joining(","));
         SmallFile.replaceSealed(
                 logDir.fileSystem(),
-                logDir.directory().resolve(FILE_NAME),
+                LogFile.CLEANER.in(logDir.directory()),
                 "version=1\ncleanedOffset=" + cleanedOffset + "\nfirstTombstone=" + firstTombstone + "\ntombstoneLimit="
                         + tombstoneLimit + "\npasses=" + times + "\n"
                         + (removedBelow > 0 ? "removedBelow=" + removedBelow + "\n" : ""));
@@ -104,7 +103,7 @@ public record CleanerCheckpoint(
 
     public static CleanerCheckpoint read(FileSystem fileSystem, Path logDirectory, long nowMs) throws IOException {
         final String text =
-                Objects.requireNonNullElse(SmallFile.readSealed(fileSystem, logDirectory.resolve(FILE_NAME)), "");
+                Objects.requireNonNullElse(SmallFile.readSealed(fileSystem, LogFile.CLEANER.in(logDirectory)), "");
         final Matcher head = HEAD.matcher(text);
         if (!head.lookingAt()) {
             return EMPTY;

@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * without records are omitted, because a restarted process never resumes an epoch.
  */
 public final class EpochHistory {
-    /** Name of the file in the log's directory; Kafka's. */
-    public static final String FILE_NAME = LogFile.LEADER_EPOCHS.text();
 
     private final SegmentDirectory logDir;
     private final Path path;
@@ -29,7 +27,7 @@ public final class EpochHistory {
 
     public EpochHistory(SegmentDirectory logDir) {
         this.logDir = logDir;
-        this.path = logDir.directory().resolve(FILE_NAME);
+        this.path = LogFile.LEADER_EPOCHS.in(logDir.directory());
     }
 
     /** Returns null if the file is missing, unreadable or invalid. */

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * so it needs no free space either. A missing or corrupt file proves nothing. Thread-safe.
  */
 public final class LowerBounds {
-    public static final String FILE_NAME = LogFile.BOUNDS.text();
 
     private static final int DIGITS = 19;
     private static final Pattern CONTENT = Pattern.compile("""
@@ -72,7 +71,7 @@ public final class LowerBounds {
     }
 
     public static LowerBounds read(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final Path path = logDirectory.resolve(FILE_NAME);
+        final Path path = LogFile.BOUNDS.in(logDirectory);
         final LowerBounds bounds = new LowerBounds(fileSystem, path);
         final String text = SmallFile.readSealed(fileSystem, path);
         final Matcher content = CONTENT.matcher(text == null ? "" : text);
@@ -88,7 +87,7 @@ public final class LowerBounds {
 
     /** Durably removes the file of a log that is now used as a replica, which would let it become wrong. */
     public static void remove(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final Path path = logDirectory.resolve(FILE_NAME);
+        final Path path = LogFile.BOUNDS.in(logDirectory);
         if (fileSystem.exists(path) && fileSystem.delete(path)) {
             fileSystem.syncDirectory(logDirectory);
         }

@@ -12,8 +12,6 @@ import java.nio.file.Path;
  * {@code version=1}, {@code sizeBytes=...} and a checksum.
  */
 public final class MissingMarker {
-    /** Name of the file in the log's directory. */
-    public static final String FILE_NAME = LogFile.MISSING.text();
 
     private static final String BEGINNING = "version=1\nsizeBytes=";
 
@@ -25,7 +23,7 @@ public final class MissingMarker {
      * @return bytes of its segments, 0 when it was not rejected
      */
     public static long sizeBytes(FileSystem fileSystem, Path directory) throws IOException {
-        final Path path = directory.resolve(FILE_NAME);
+        final Path path = LogFile.MISSING.in(directory);
         if (!fileSystem.exists(path)) {
             return 0;
         }
@@ -47,7 +45,7 @@ public final class MissingMarker {
 
     /** Writes the marker on a best-effort basis and returns the exception to throw. */
     public static CorruptLogException reject(FileSystem fileSystem, Path directory, long found, long expected) {
-        final Path path = directory.resolve(FILE_NAME);
+        final Path path = LogFile.MISSING.in(directory);
         final CorruptLogException rejection = new CorruptLogException(describe(directory, found, expected)
                 + "; restore them, or to continue with the remaining data, delete "
                 + path);
@@ -64,7 +62,7 @@ public final class MissingMarker {
 
     /** Removes the marker durably: the files are back. */
     public static void remove(FileSystem fileSystem, Path directory) throws IOException {
-        if (fileSystem.delete(directory.resolve(FILE_NAME))) {
+        if (fileSystem.delete(LogFile.MISSING.in(directory))) {
             fileSystem.syncDirectory(directory);
         }
     }

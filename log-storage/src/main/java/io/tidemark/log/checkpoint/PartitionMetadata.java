@@ -1,6 +1,5 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.layout.LogFile;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Optional;
@@ -11,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The file that names the topic id of a partition's directory, in Kafka's text layout and with Kafka's form of ids. */
 public final class PartitionMetadata {
-    /** Name of the file. */
-    public static final String FILE_NAME = LogFile.PARTITION_METADATA.text();
 
     private static final String VERSION = "version: 0";
     private static final String TOPIC_ID = "topic_id: ";

@@ -3,7 +3,6 @@ package io.tidemark.log.checkpoint;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -111,7 +110,7 @@ public final class PositionsFile {
 
     /** Removes what an interrupted write left. */
     public void deleteTemporary() throws IOException {
-        final Path temporary = path.resolveSibling(path.getFileName() + SegmentFileName.TEMPORARY);
+        final Path temporary = LogFile.UNFINISHED.beside(path);
         if (fileSystem.exists(temporary)) {
             fileSystem.delete(temporary);
         }

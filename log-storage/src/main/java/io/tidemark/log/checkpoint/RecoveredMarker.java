@@ -14,8 +14,6 @@ import java.nio.file.Path;
  * because a reboot invalidates it. Format: {@code version=1}, {@code bootId=...}, {@code mountId=...} and a checksum.
  */
 public final class RecoveredMarker {
-    /** Name of the file in the log's directory. */
-    public static final String FILE_NAME = LogFile.RECOVERED.text();
 
     private RecoveredMarker() {}
 
@@ -28,7 +26,7 @@ public final class RecoveredMarker {
             return;
         }
         final byte[] bytes = SmallFile.sealed(content(bootId, mountId)).getBytes(StandardCharsets.UTF_8);
-        try (FileHandle file = fileSystem.open(directory.resolve(FILE_NAME), OpenMode.CREATE)) {
+        try (FileHandle file = fileSystem.open(LogFile.RECOVERED.in(directory), OpenMode.CREATE)) {
             file.truncate(0);
             file.write(ByteBuffer.wrap(bytes), 0);
         }
@@ -43,6 +41,6 @@ public final class RecoveredMarker {
             throws IOException {
         return !bootId.isEmpty()
                 && !mountId.isEmpty()
-                && content(bootId, mountId).equals(SmallFile.readSealed(fileSystem, directory.resolve(FILE_NAME)));
+                && content(bootId, mountId).equals(SmallFile.readSealed(fileSystem, LogFile.RECOVERED.in(directory)));
     }
 }

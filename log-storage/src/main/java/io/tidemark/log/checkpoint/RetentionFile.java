@@ -11,14 +11,13 @@ import java.util.Optional;
 
 /** The sealed file with the retention age that a broker gives to topics without their own. */
 public final class RetentionFile {
-    private static final String FILE_NAME = LogFile.RETENTION.text();
     private static final String PREFIX = "version=1\nretentionAge=";
 
     private RetentionFile() {}
 
     /** Returns the stored age. A corrupt file means no limit. */
     public static Optional<Duration> read(FileSystem fileSystem, Path dataDirectory) throws IOException {
-        final Path file = dataDirectory.resolve(FILE_NAME);
+        final Path file = LogFile.RETENTION.in(dataDirectory);
         if (!fileSystem.exists(file)) {
             return Optional.empty();
         }
@@ -35,6 +34,6 @@ public final class RetentionFile {
 
     /** Replaces the file atomically and durably. */
     public static void write(FileSystem fileSystem, Path dataDirectory, Duration age) throws IOException {
-        SmallFile.replaceSealed(fileSystem, dataDirectory.resolve(FILE_NAME), PREFIX + age + "\n");
+        SmallFile.replaceSealed(fileSystem, LogFile.RETENTION.in(dataDirectory), PREFIX + age + "\n");
     }
 }

@@ -5,7 +5,6 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -18,10 +17,7 @@ import java.util.regex.Pattern;
  * and its compaction keeps the last batch of each. Kafka's compaction does not, so an import records its end offset.
  */
 public final class SegmentGaps {
-    /** Marks a log that has copied offset gaps from a leader. */
-    public static final String COPIED_GAPS = LogFile.GAPS.text();
 
-    private static final String FILE_NAME = LogFile.IMPORTED.text();
     private static final Pattern CONTENT = Pattern.compile("version=1\nendOffset=(\\d+)\n");
     /** A replicated batch that is too far ahead for a segment's index starts a segment at its own offset. */
     private static final long FAR_OFFSETS = 1L << 30;
@@ -31,7 +27,7 @@ public final class SegmentGaps {
     /** Durably records that gaps below an offset are legal. */
     public static void allowBelow(FileSystem fileSystem, Path logDirectory, long endOffset) throws IOException {
         SmallFile.replaceSealed(
-                fileSystem, logDirectory.resolve(FILE_NAME), "version=1\nendOffset=" + endOffset + "\n");
+                fileSystem, LogFile.IMPORTED.in(logDirectory), "version=1\nendOffset=" + endOffset + "\n");
     }
 
     /** Whether the segment at {@code base} may end below the next one. Reads files, so call it only for a gap. */
@@ -41,7 +37,7 @@ public final class SegmentGaps {
             return true;
         }
         final Matcher imported = CONTENT.matcher(
-                Objects.requireNonNullElse(SmallFile.readSealed(fileSystem, logDirectory.resolve(FILE_NAME)), ""));
+                Objects.requireNonNullElse(SmallFile.readSealed(fileSystem, LogFile.IMPORTED.in(logDirectory)), ""));
         if (imported.matches()) {
             return nextBase <= SmallNumber.parse(imported.group(1));
         }
@@ -53,8 +49,7 @@ public final class SegmentGaps {
      * gap. Where this is true, a raised base offset still shows: the batch then overlaps whatever follows it.
      */
     public static boolean mayBeInsideSegments(FileSystem fileSystem, Path logDirectory) throws IOException {
-        if (fileSystem.exists(logDirectory.resolve(CleanerCheckpoint.FILE_NAME))
-                || mayBeCopied(fileSystem, logDirectory)) {
+        if (fileSystem.exists(LogFile.CLEANER.in(logDirectory)) || mayBeCopied(fileSystem, logDirectory)) {
             return true;
         }
         // A first compaction pass that was interrupted leaves no marker, and only the settings rule it out.
@@ -65,29 +60,29 @@ public final class SegmentGaps {
 
     /** Whether the log may have batches, and gaps between them, that it took from a leader or from Kafka. */
     public static boolean mayBeCopied(FileSystem fileSystem, Path logDirectory) throws IOException {
-        return fileSystem.exists(logDirectory.resolve(COPIED_GAPS))
-                || fileSystem.exists(logDirectory.resolve(FILE_NAME))
+        return fileSystem.exists(LogFile.GAPS.in(logDirectory))
+                || fileSystem.exists(LogFile.IMPORTED.in(logDirectory))
                 || !recordsImports(fileSystem, logDirectory);
     }
 
     /** A cluster's directory may have been imported by a release that did not record it. */
     private static boolean mayLackImportRecord(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final String meta = SmallFile.read(fileSystem, logDirectory.resolveSibling(StoreFiles.META));
+        final String meta = SmallFile.read(fileSystem, logDirectory.resolveSibling(LogFile.META.text()));
         return meta != null && meta.contains("cluster.id=") && !recordsImports(fileSystem, logDirectory);
     }
 
     private static boolean recordsImports(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final String text = SmallFile.readSealed(fileSystem, logDirectory.resolveSibling(StoreFiles.STATE));
+        final String text = SmallFile.readSealed(fileSystem, logDirectory.resolveSibling(LogFile.STORE_STATE.text()));
         final StoreState state = text == null ? null : StoreState.parse(text);
         return state != null && state.recordsImports();
     }
 
     private static boolean isKafkas(FileSystem fileSystem, Path logDirectory) throws IOException {
         // Kafka ends this file without a line feed.
-        final String metadata = SmallFile.read(fileSystem, logDirectory.resolve(PartitionMetadata.FILE_NAME));
+        final String metadata = SmallFile.read(fileSystem, LogFile.PARTITION_METADATA.in(logDirectory));
         return (metadata == null || !metadata.endsWith("\n"))
                 && fileSystem.list(logDirectory).stream()
-                        .noneMatch(file -> file.toString().endsWith(SegmentFileName.SUMMARY));
+                        .noneMatch(file -> file.toString().endsWith(LogFile.SUMMARY.text()));
     }
 
     /** Returns the error for the offsets from {@code fromOffset} up to {@code nextOffset}, exclusive. */

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The sealed file with the settings that decide what a log deletes, as text by their names in {@link LogConfig}. */
 public final class SettingsFile {
-    public static final String FILE_NAME = LogFile.SETTINGS.text();
     public static final String POLICY = "cleanupPolicy";
 
     /** Counts the writes of the file, so that an older copy shows. Absent in the first. */
@@ -81,7 +80,7 @@ public final class SettingsFile {
 
     /** Returns null if the file is missing or corrupt. Only the policy may be absent from the result. */
     public static @Nullable Map<String, String> read(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final String text = SmallFile.readSealed(fileSystem, logDirectory.resolve(FILE_NAME));
+        final String text = SmallFile.readSealed(fileSystem, LogFile.SETTINGS.in(logDirectory));
         if (text == null || !text.startsWith(VERSION)) {
             return null;
         }
@@ -114,6 +113,6 @@ public final class SettingsFile {
         }
         values.forEach(
                 (name, value) -> text.append(name).append('=').append(value).append('\n'));
-        SmallFile.replaceSealed(fileSystem, logDirectory.resolve(FILE_NAME), text.toString());
+        SmallFile.replaceSealed(fileSystem, LogFile.SETTINGS.in(logDirectory), text.toString());
     }
 }

@@ -5,7 +5,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.internal.StoreFileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +54,7 @@ public final class SmallFile {
 
     /** Returns the file that {@link #prepare} writes. */
     public static Path temporaryOf(Path path) {
-        return path.resolveSibling(path.getFileName() + SegmentFileName.TEMPORARY);
+        return LogFile.UNFINISHED.beside(path);
     }
 
     /** Like {@link #replace}, with a last line that holds the checksum of the lines before. */

@@ -19,10 +19,6 @@ import org.jspecify.annotations.Nullable;
  * tidemark.clean-stop}. Guarded by the store's monitor.
  */
 public final class StoreFiles {
-    public static final String META = LogFile.META.text();
-    public static final String STATE = LogFile.STORE_STATE.text();
-    /** Exists only between a clean shutdown and the next start. */
-    public static final String CLEAN_STOP = LogFile.CLEAN_STOP.text();
 
     private final FileSystem fileSystem;
     private final Path directory;
@@ -46,7 +42,7 @@ public final class StoreFiles {
     }
 
     public StorageIdentity openIdentity() throws IOException {
-        final String text = SmallFile.read(fileSystem, directory.resolve(META));
+        final String text = SmallFile.read(fileSystem, LogFile.META.in(directory));
         if (text != null) {
             try {
                 return parseIdentity(text);
@@ -57,7 +53,7 @@ public final class StoreFiles {
                         || (e instanceof UnsupportedFormatException && parseState() == null)) {
                     throw e;
                 }
-                discard.accept(directory.resolve(META), "it has no valid version or directory id");
+                discard.accept(LogFile.META.in(directory), "it has no valid version or directory id");
             }
         }
         final StorageIdentity fresh = new StorageIdentity(Optional.empty(), OptionalInt.empty(), fileSystem.newId());
@@ -66,14 +62,14 @@ public final class StoreFiles {
     }
 
     private boolean isBrokers() throws IOException {
-        final String meta = SmallFile.read(fileSystem, directory.resolve(META));
+        final String meta = SmallFile.read(fileSystem, LogFile.META.in(directory));
         final StoreState state = parseState();
         return (meta != null && (meta.contains("cluster.id") || meta.contains("node.id")))
                 || (state != null && state.incarnation() >= 0);
     }
 
     private @Nullable StoreState parseState() throws IOException {
-        final String text = SmallFile.readSealed(fileSystem, directory.resolve(STATE));
+        final String text = SmallFile.readSealed(fileSystem, LogFile.STORE_STATE.in(directory));
         return text == null ? null : StoreState.parse(text);
     }
 
@@ -82,24 +78,26 @@ public final class StoreFiles {
         try {
             properties.load(new StringReader(text));
         } catch (final IllegalArgumentException e) {
-            throw corrupt(META, "it is not a properties file");
+            throw corrupt(LogFile.META.text(), "it is not a properties file");
         }
         final String version = properties.getProperty("version", "0");
         if (SmallNumber.parse(version) > 1) {
-            throw SmallFile.unsupportedVersion(directory.resolve(META), version);
+            throw SmallFile.unsupportedVersion(LogFile.META.in(directory), version);
         }
         final String node = properties.getProperty("node.id", properties.getProperty("broker.id"));
         String directoryId = properties.getProperty("directory.id");
-        if (directoryId == null && node != null && !fileSystem.exists(directory.resolve(STATE))) {
+        if (directoryId == null && node != null && !fileSystem.exists(LogFile.STORE_STATE.in(directory))) {
             // Older Kafka releases write no directory id. Their lines stay, so that they can still use the directory.
             directoryId = PartitionMetadata.idText(fileSystem.newId());
             SmallFile.replace(
-                    fileSystem, directory.resolve(META), text.stripTrailing() + "\ndirectory.id=" + directoryId + "\n");
+                    fileSystem,
+                    LogFile.META.in(directory),
+                    text.stripTrailing() + "\ndirectory.id=" + directoryId + "\n");
         }
         final Optional<UUID> id = directoryId == null ? Optional.empty() : PartitionMetadata.parseId(directoryId);
         final long nodeId = node == null ? -1 : SmallNumber.parse(node);
         if (id.isEmpty() || nodeId > Integer.MAX_VALUE || (node != null && nodeId < 0)) {
-            throw corrupt(META, "directory.id=" + directoryId + ", node.id=" + node);
+            throw corrupt(LogFile.META.text(), "directory.id=" + directoryId + ", node.id=" + node);
         }
         return new StorageIdentity(
                 Optional.ofNullable(properties.getProperty("cluster.id")),
@@ -115,7 +113,7 @@ public final class StoreFiles {
         text.append("directory.id=")
                 .append(PartitionMetadata.idText(identity.directoryId()))
                 .append('\n');
-        SmallFile.replace(fileSystem, directory.resolve(META), text.toString());
+        SmallFile.replace(fileSystem, LogFile.META.in(directory), text.toString());
     }
 
     private CorruptLogException corrupt(String name, String what) throws IOException {
@@ -127,7 +125,7 @@ public final class StoreFiles {
     }
 
     public StoreState readState() throws IOException {
-        final Path path = directory.resolve(STATE);
+        final Path path = LogFile.STORE_STATE.in(directory);
         if (!fileSystem.exists(path)) {
             return StoreState.NEW;
         }
@@ -136,30 +134,30 @@ public final class StoreFiles {
             return state;
         }
         if (discard == null || isBrokers()) {
-            throw corrupt(STATE, "its checksum or content is wrong");
+            throw corrupt(LogFile.STORE_STATE.text(), "its checksum or content is wrong");
         }
         discard.accept(path, "its checksum or content is wrong");
         return StoreState.NEW;
     }
 
     public void writeState(StoreState state) throws IOException {
-        SmallFile.replaceSealed(fileSystem, directory.resolve(STATE), state.encode());
+        SmallFile.replaceSealed(fileSystem, LogFile.STORE_STATE.in(directory), state.encode());
     }
 
     /** Returns null after an unclean shutdown, or if the marker belongs to another run or incarnation. */
     public @Nullable CleanShutdownMarker readCleanStop(StoreState state) throws IOException {
-        final String text = SmallFile.readSealed(fileSystem, directory.resolve(CLEAN_STOP));
+        final String text = SmallFile.readSealed(fileSystem, LogFile.CLEAN_STOP.in(directory));
         return text == null ? null : CleanShutdownMarker.parse(text, state);
     }
 
     /** Writes the clean shutdown marker: the last thing that is done with a directory. */
     public void writeCleanStop(StoreState state, CleanShutdownMarker stop) throws IOException {
-        SmallFile.replaceSealed(fileSystem, directory.resolve(CLEAN_STOP), stop.encode(state));
+        SmallFile.replaceSealed(fileSystem, LogFile.CLEAN_STOP.in(directory), stop.encode(state));
     }
 
     /** Removes the clean shutdown marker durably: before the first write of a run. */
     public void removeCleanStop() throws IOException {
-        if (fileSystem.delete(directory.resolve(CLEAN_STOP))) {
+        if (fileSystem.delete(LogFile.CLEAN_STOP.in(directory))) {
             fileSystem.syncDirectory(directory);
         }
     }

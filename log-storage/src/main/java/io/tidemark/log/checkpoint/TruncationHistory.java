@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
  * increase. Immutable.
  */
 public final class TruncationHistory {
-    public static final String FILE_NAME = LogFile.TRUNCATIONS.text();
     public static final TruncationHistory EMPTY = new TruncationHistory(List.of());
 
     static final int ENTRIES_MAX = 1000;
@@ -63,7 +62,7 @@ public final class TruncationHistory {
     }
 
     public static TruncationHistory read(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final Path path = logDirectory.resolve(FILE_NAME);
+        final Path path = LogFile.TRUNCATIONS.in(logDirectory);
         if (!fileSystem.exists(path)) {
             return EMPTY;
         }
@@ -88,6 +87,6 @@ public final class TruncationHistory {
         for (final Entry entry : read(fileSystem, logDirectory).with(endOffset).entries) {
             text.append("generation." + entry.generation() + "=" + entry.endOffset() + "\n");
         }
-        SmallFile.prepare(fileSystem, logDirectory.resolve(FILE_NAME), SmallFile.sealed(text.toString()));
+        SmallFile.prepare(fileSystem, LogFile.TRUNCATIONS.in(logDirectory), SmallFile.sealed(text.toString()));
     }
 }

@@ -14,7 +14,7 @@ import io.tidemark.log.compaction.CompactionPolicy;
 import io.tidemark.log.compaction.RecordFilter;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
@@ -265,7 +265,7 @@ public final class CompactionPass {
     /** Creates the copy and reads the group from its start. */
     private void beginOutput() throws IOException {
         final long base = group.get(0).baseOffset();
-        final Path marker = context.files().path(base, SegmentFileName.TRUNCATED);
+        final Path marker = context.files().path(base, LogFile.TRUNCATED);
         if (context.files().fileSystem().exists(marker)) {
             // Recovery would apply the marker to the copy.
             throw new IOException("an earlier truncation is incomplete: file=" + marker + "; open the log again");

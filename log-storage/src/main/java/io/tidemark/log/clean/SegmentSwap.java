@@ -3,7 +3,7 @@ package io.tidemark.log.clean;
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentDirectory;
@@ -50,9 +50,8 @@ public final class SegmentSwap {
         try {
             // From here on, readers of the sources open and write no files.
             sources.forEach(Segment::hold);
-            for (final String suffix :
-                    List.of(SegmentFileName.SUMMARY, SegmentFileName.INDEX, SegmentFileName.TIME_INDEX)) {
-                logDir.fileSystem().delete(logDir.path(cleaned.baseOffset(), suffix));
+            for (final LogFile derived : List.of(LogFile.SUMMARY, LogFile.INDEX, LogFile.TIME_INDEX)) {
+                logDir.fileSystem().delete(logDir.path(cleaned.baseOffset(), derived));
             }
             if (sources.size() > 1) {
                 removal.completeLater(marker, List.of());

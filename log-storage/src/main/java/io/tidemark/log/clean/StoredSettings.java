@@ -4,15 +4,13 @@ import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
-import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
-import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.state.FlushPoint;
 import io.tidemark.log.state.LogContext;
@@ -83,7 +81,7 @@ public final class StoredSettings {
         synchronized (status.flushLock()) {
             final LogConfig given = settings.config();
             generation = flushPoint.bounds().get(Bound.SETTINGS_GENERATION);
-            final boolean hasFile = generation > 0 || has(SettingsFile.FILE_NAME);
+            final boolean hasFile = generation > 0 || has(LogFile.SETTINGS.text());
             final Map<String, String> stored = readCurrent();
             final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
             final Map<String, String> next = merged(base, given);
@@ -99,7 +97,7 @@ public final class StoredSettings {
             // A corrupt file and a broker's directory stay as they are until the application sets something.
             final boolean isNothingSet = given.explicitSettings().isEmpty();
             isUnwritten = !next.equals(stored)
-                    && !(isNothingSet && (hasFile || has(ReplicaMetadataFile.FILE_NAME) || isInBrokerDirectory()));
+                    && !(isNothingSet && (hasFile || has(LogFile.REPLICA.text()) || isInBrokerDirectory()));
             if (!(mayDefer && isNothingSet && segments.view().endOffset() == 0)) {
                 writeOrRetry();
             }
@@ -121,19 +119,19 @@ public final class StoredSettings {
     private Map<String, String> corrupt() {
         warn(
                 "the stored settings of the log are corrupt, missing or an older copy",
-                ", file=" + SettingsFile.FILE_NAME + "; retention is unlimited until you set it again");
+                ", file=" + LogFile.SETTINGS.text() + "; retention is unlimited until you set it again");
         return KEEP_ALL;
     }
 
     /** Returns the settings of a log without a file: it is new, or an earlier release, Kafka or a broker wrote it. */
     private Map<String, String> adopted(LogConfig given) throws IOException {
-        if ((segments.view().endOffset() == 0 && !has(CleanerCheckpoint.FILE_NAME))
+        if ((segments.view().endOffset() == 0 && !has(LogFile.CLEANER.text()))
                 || given.explicitSettings().contains(SettingsFile.POLICY)) {
             return SettingsFile.valuesOf(given);
         }
         final TopicPartition name = context.partition();
-        if (has(CleanerCheckpoint.FILE_NAME)
-                || has(ReplicaMetadataFile.FILE_NAME)
+        if (has(LogFile.CLEANER.text())
+                || has(LogFile.REPLICA.text())
                 || (given.explicitSettings().isEmpty() && isInBrokerDirectory())
                 || storeFileHas(KAFKA_CLEANER_CHECKPOINT, name.topic() + " " + name.partition() + " ")
                 || mayHaveCompactedBatches()) {
@@ -148,7 +146,7 @@ public final class StoredSettings {
     }
 
     private boolean isInBrokerDirectory() throws IOException {
-        return storeFileHas(StoreFiles.META, "cluster.id=");
+        return storeFileHas(LogFile.META.text(), "cluster.id=");
     }
 
     private boolean storeFileHas(String fileName, String lineStart) throws IOException {

@@ -3,7 +3,7 @@ package io.tidemark.log.compaction;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.Segment;
@@ -37,7 +37,7 @@ public final class CleanedSegment {
         this.baseOffset = baseOffset;
         indexes = new IndexBuilder(logDir, baseOffset);
         pending = ByteBuffer.allocate(Math.min(BUFFER_BYTES, segmentBytes));
-        path = logDir.path(baseOffset, SegmentFileName.CLEANED);
+        path = logDir.path(baseOffset, LogFile.CLEANED);
         logDir.fileSystem().delete(path);
         handle = logDir.fileSystem().open(path, OpenMode.CREATE_NEW);
     }

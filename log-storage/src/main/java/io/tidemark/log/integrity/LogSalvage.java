@@ -10,7 +10,6 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.recovery.BatchSearch;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import io.tidemark.log.recovery.DirectoryCleanup;
@@ -70,7 +69,7 @@ public final class LogSalvage {
                     isLast ? -1 : firstEpoch(fileOf(bases.get(i + 1))),
                     evidence.lastStop() == LastStop.PROCESS_ENDED));
         }
-        if (findings.harms() > harms && fileSystem.exists(logDir.directory().resolve(CleanerCheckpoint.FILE_NAME))) {
+        if (findings.harms() > harms && fileSystem.exists(LogFile.CLEANER.in(logDir.directory()))) {
             findings.harmless("the log is compacted: directory=" + logDir.directory()
                     + "; a key whose last record or tombstone is lost has an older value again, or none");
         }
@@ -82,7 +81,7 @@ public final class LogSalvage {
         final List<Long> bases = new ArrayList<>();
         final List<Path> merges = new ArrayList<>();
         for (final Path file : new DirectoryCleanup(logDir, cleanup).segmentFiles(merges)) {
-            bases.add(SegmentFileName.baseOffset(file.getFileName().toString(), SegmentFileName.LOG));
+            bases.add(LogFile.SEGMENT.offsetOf(file.getFileName().toString()));
         }
         for (final Path marker : merges) {
             findings.problem("interrupted compaction cannot be completed: file=" + marker + "; salvage cancels it");
@@ -116,7 +115,7 @@ public final class LogSalvage {
     }
 
     private Path fileOf(long baseOffset) {
-        return logDir.path(baseOffset, SegmentFileName.LOG);
+        return logDir.path(baseOffset, LogFile.SEGMENT);
     }
 
     private int checkSegment(SegmentWalk.Place place) throws IOException {
@@ -143,7 +142,7 @@ public final class LogSalvage {
     }
 
     private long liveSize(SegmentWalk.Place place, long fileSize) throws IOException {
-        final Path path = logDir.path(place.baseOffset(), SegmentFileName.TRUNCATED);
+        final Path path = logDir.path(place.baseOffset(), LogFile.TRUNCATED);
         try {
             final TruncationMarker mark = TruncationMarker.read(fileSystem, path);
             if (mark == null || !evidence.isStale(mark, fileSize, place.nextBase())) {
@@ -173,7 +172,7 @@ public final class LogSalvage {
         for (final Path marker : badMarkers) {
             findings.setAside(fileSystem, marker);
         }
-        if (keepsOriginals && fileSystem.exists(logDir.directory().resolve(CleanerCheckpoint.FILE_NAME))) {
+        if (keepsOriginals && fileSystem.exists(LogFile.CLEANER.in(logDir.directory()))) {
             // Compaction starts over, so that it keeps the new lost batches for as long as a new tombstone.
             CleanerCheckpoint.EMPTY
                     .withRemovedBelow(CleanerCheckpoint.read(logDir, 0).removedBelow())
@@ -205,13 +204,12 @@ public final class LogSalvage {
         if (fileSystem.exists(sameAge)) {
             fileSystem.setLastModifiedMs(temporary, fileSystem.lastModifiedMs(sameAge));
         }
-        for (final String suffix :
-                List.of(SegmentFileName.SUMMARY, SegmentFileName.INDEX, SegmentFileName.TIME_INDEX)) {
-            fileSystem.delete(logDir.path(place.baseOffset(), suffix));
+        for (final LogFile derived : List.of(LogFile.SUMMARY, LogFile.INDEX, LogFile.TIME_INDEX)) {
+            fileSystem.delete(logDir.path(place.baseOffset(), derived));
         }
-        final Path ready = logDir.path(place.baseOffset(), LogFile.SALVAGED.text());
+        final Path ready = logDir.path(place.baseOffset(), LogFile.SALVAGED);
         move(temporary, ready);
-        final Path marker = logDir.path(place.baseOffset(), SegmentFileName.TRUNCATED);
+        final Path marker = logDir.path(place.baseOffset(), LogFile.TRUNCATED);
         if (!badMarkers.contains(marker) && fileSystem.delete(marker)) {
             // Its size is that of the original. Without it, the next segment's base ends the original.
             fileSystem.syncDirectory(logDir.directory());

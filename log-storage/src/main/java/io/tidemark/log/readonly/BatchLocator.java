@@ -3,7 +3,7 @@ package io.tidemark.log.readonly;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.BatchScanner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -89,7 +89,7 @@ final class BatchLocator {
     }
 
     private @Nullable Start fromIndex(FileHandle file, long base, long limit, long offset) throws IOException {
-        final Path path = directory.resolve(SegmentFileName.of(base, SegmentFileName.INDEX));
+        final Path path = directory.resolve(LogFile.INDEX.nameAt(base));
         if (!fileSystem.exists(path)) {
             return null;
         }

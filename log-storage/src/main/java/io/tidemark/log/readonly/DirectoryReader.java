@@ -9,7 +9,7 @@ import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.readonly.LogFiles.Listing;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -132,7 +132,7 @@ public final class DirectoryReader {
 
     /** A new segment is named after the log end. */
     private boolean hasSegmentAfter(long last, long endOffset) {
-        return endOffset != last && (endOffset < last || files.exists(endOffset, SegmentFileName.LOG));
+        return endOffset != last && (endOffset < last || files.exists(endOffset, LogFile.SEGMENT.text()));
     }
 
     /** Returns null unless the result is right whether or not the listing is current. */

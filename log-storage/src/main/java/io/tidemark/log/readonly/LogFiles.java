@@ -15,6 +15,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,11 +64,11 @@ final class LogFiles {
         final NavigableSet<Long> summaries = new TreeSet<>();
         for (final Path file : fileSystem.list(directory)) {
             final String name = file.getFileName().toString();
-            final long base = SegmentFileName.baseOffset(name, SegmentFileName.LOG);
+            final long base = LogFile.SEGMENT.offsetOf(name);
             if (base >= 0) {
                 bases.add(base);
-            } else if (SegmentFileName.baseOffset(name, SegmentFileName.SUMMARY) >= 0) {
-                summaries.add(SegmentFileName.baseOffset(name, SegmentFileName.SUMMARY));
+            } else if (LogFile.SUMMARY.offsetOf(name) >= 0) {
+                summaries.add(LogFile.SUMMARY.offsetOf(name));
             } else if (SegmentFileName.baseOffset(name, ".log.swap") >= 0) {
                 throw new UnsupportedFormatException("Kafka has not finished a compaction: file=" + file
                         + "; start and stop Kafka once to complete it");
@@ -84,9 +85,9 @@ final class LogFiles {
     /** The writer renames a segment, then deletes its summary, then the renamed file. */
     private boolean isOrphan(@Nullable Long summary) {
         return summary != null
-                && !exists(summary, SegmentFileName.LOG)
-                && !exists(summary, SegmentFileName.LOG + SegmentFileName.DELETED)
-                && exists(summary, SegmentFileName.SUMMARY);
+                && !exists(summary, LogFile.SEGMENT.text())
+                && !exists(summary, LogFile.SEGMENT.text() + LogFile.DELETED.text())
+                && exists(summary, LogFile.SUMMARY.text());
     }
 
     boolean exists(long base, String suffix) {
@@ -98,7 +99,7 @@ final class LogFiles {
         long bytes = 0;
         for (final long base : bases) {
             if (bytes < expected) {
-                bytes += fileSystem.sizeOf(directory.resolve(SegmentFileName.of(base, SegmentFileName.LOG)));
+                bytes += fileSystem.sizeOf(directory.resolve(LogFile.SEGMENT.nameAt(base)));
             }
         }
         // A writer may have started meanwhile.
@@ -144,7 +145,7 @@ final class LogFiles {
             throw new StorageException("log does not exist: directory=" + directory
                     + "; pass the directory that the writer has opened with Log.open");
         }
-        final Path file = directory.resolve(PartitionMetadata.FILE_NAME);
+        final Path file = LogFile.PARTITION_METADATA.in(directory);
         final String text = SmallFile.read(fileSystem, file);
         PartitionMetadata.laterVersion(text).ifPresent(version -> {
             throw SmallFile.unsupportedVersion(file, version);
@@ -165,7 +166,7 @@ final class LogFiles {
         Map<TopicPartition, Long> offsets = Map.of();
         if (fileSystem.exists(starts.path())) {
             offsets = starts.read();
-        } else if (!fileSystem.exists(dataDirectory.resolve(StoreFiles.STATE))) {
+        } else if (!fileSystem.exists(LogFile.STORE_STATE.in(dataDirectory))) {
             offsets = starts.readKafkaFile();
         }
         if (offsets == null) {

@@ -5,7 +5,7 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.readonly.BatchLocator.Seen;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.OrderedScanner;
@@ -55,16 +55,15 @@ final class SegmentReader {
     /** Reads from the first batch that ends above the offset. An IOException may be due to a concurrent change. */
     Result read(long base, long nextBase, long offset) throws IOException {
         // Read first, because the marker is removed after the file is trimmed.
-        final TruncationMarker marker = TruncationMarker.read(
-                fileSystem, directory.resolve(SegmentFileName.of(base, SegmentFileName.TRUNCATED)));
-        final Path path = directory.resolve(SegmentFileName.of(base, SegmentFileName.LOG));
+        final TruncationMarker marker =
+                TruncationMarker.read(fileSystem, directory.resolve(LogFile.TRUNCATED.nameAt(base)));
+        final Path path = directory.resolve(LogFile.SEGMENT.nameAt(base));
         try (FileHandle file = fileSystem.open(path, FileSystem.OpenMode.READ)) {
             final int limit = (int) Math.min(file.size(), marker == null ? Integer.MAX_VALUE : marker.sizeBytes());
             final BatchLocator.Start start = locator.find(file, base, limit, offset);
             final List<Seen> found = new ArrayList<>();
             // A merged file overlaps the segments that it replaces, until they are deleted in ascending order.
-            final boolean isMerging =
-                    fileSystem.exists(directory.resolve(SegmentFileName.of(base, SegmentFileName.MERGE)));
+            final boolean isMerging = fileSystem.exists(directory.resolve(LogFile.MERGE.nameAt(base)));
             final long endOffset = isMerging ? Long.MAX_VALUE : nextBase;
             final GapCheck gaps = new GapCheck(base, limit, endOffset);
             final OrderedScanner scanner =
@@ -120,7 +119,7 @@ final class SegmentReader {
 
     /** Whether the segment is known to end at the offset. Reads two batch headers at most. */
     boolean endsAt(long base, long offset) throws IOException {
-        final Path path = directory.resolve(SegmentFileName.of(base, SegmentFileName.LOG));
+        final Path path = directory.resolve(LogFile.SEGMENT.nameAt(base));
         try (FileHandle file = fileSystem.open(path, FileSystem.OpenMode.READ)) {
             final BatchLocator.Start start = locator.fromMemory(file, base, file.size(), offset);
             final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);

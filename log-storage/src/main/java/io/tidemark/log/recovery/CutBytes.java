@@ -17,7 +17,6 @@ import java.util.List;
  * corruption in the records that were flushed last. One file holds the bytes of the latest such recovery.
  */
 final class CutBytes {
-    static final String FILE_NAME = LogFile.CUT.text();
 
     private static final int CHUNK_BYTES = 64 * 1024;
 
@@ -38,7 +37,7 @@ final class CutBytes {
         if (total == 0) {
             return;
         }
-        final Path path = logDir.directory().resolve(FILE_NAME);
+        final Path path = LogFile.CUT.in(logDir.directory());
         String outcome = "the bytes are kept in " + path + " until the next such recovery";
         try (FileHandle target = fileSystem.open(path, OpenMode.CREATE)) {
             target.truncate(0);

@@ -4,7 +4,6 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
@@ -41,14 +40,14 @@ public final class DirectoryCleanup {
             if (fileSystem.isDirectory(path)) {
                 continue;
             }
-            if (SegmentFileName.baseOffset(name, SegmentFileName.LOG) >= 0) {
+            if (LogFile.SEGMENT.offsetOf(name) >= 0) {
                 logs.add(path);
             } else if (isLeftOver(name)) {
                 leftOvers.add(path);
             }
         }
         for (final Path path : entries) {
-            final long merged = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.MERGE);
+            final long merged = LogFile.MERGE.offsetOf(path.getFileName().toString());
             if (merged >= 0) {
                 try {
                     MergeMarker.recover(logDir, merged, logs);
@@ -67,9 +66,9 @@ public final class DirectoryCleanup {
     private boolean completeSalvage(List<Path> entries) throws IOException {
         boolean isFound = false;
         for (final Path copy : entries) {
-            final long base = SegmentFileName.baseOffset(copy.getFileName().toString(), LogFile.SALVAGED.text());
+            final long base = LogFile.SALVAGED.offsetOf(copy.getFileName().toString());
             if (base >= 0) {
-                final Path segment = logDir.path(base, SegmentFileName.LOG);
+                final Path segment = logDir.path(base, LogFile.SEGMENT);
                 if (logDir.fileSystem().exists(segment)) {
                     logDir.fileSystem().delete(copy);
                 } else {
@@ -96,7 +95,7 @@ public final class DirectoryCleanup {
         try {
             logDir.fileSystem().delete(path);
         } catch (final FileInUseException e) {
-            if (!path.toString().endsWith(SegmentFileName.DELETED)) {
+            if (!path.toString().endsWith(LogFile.DELETED.text())) {
                 throw e;
             }
             cleanup.add(path, List.of(), isLeased -> logDir.fileSystem().delete(path));
@@ -106,7 +105,7 @@ public final class DirectoryCleanup {
     private boolean isLeftOver(String name) {
         final LogFile file = LogFile.inLogDirectory(name);
         if (file != null && LogFile.OF_SEGMENT.contains(file)) {
-            return !logDir.fileSystem().exists(logDir.path(file.offsetOf(name), SegmentFileName.LOG));
+            return !logDir.fileSystem().exists(logDir.path(file.offsetOf(name), LogFile.SEGMENT));
         }
         return file != null && file.kind() == LogFile.Kind.TEMPORARY;
     }

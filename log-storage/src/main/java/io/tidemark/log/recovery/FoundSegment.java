@@ -3,7 +3,6 @@ package io.tidemark.log.recovery;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.OffsetIndex;
@@ -39,11 +38,11 @@ final class FoundSegment {
     FoundSegment(SegmentDirectory directory, Path path) {
         this.directory = directory;
         this.path = path;
-        this.baseOffset = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.LOG);
+        this.baseOffset = LogFile.SEGMENT.offsetOf(path.getFileName().toString());
     }
 
     Path markPath() {
-        return directory.path(baseOffset, SegmentFileName.TRUNCATED);
+        return directory.path(baseOffset, LogFile.TRUNCATED);
     }
 
     boolean isScanned() {
@@ -85,7 +84,7 @@ final class FoundSegment {
     void delete() throws IOException {
         directory.fileSystem().delete(path);
         for (final LogFile file : LogFile.OF_SEGMENT) {
-            directory.fileSystem().delete(directory.path(baseOffset, file.text()));
+            directory.fileSystem().delete(directory.path(baseOffset, file));
         }
     }
 }

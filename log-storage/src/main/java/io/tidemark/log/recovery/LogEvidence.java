@@ -3,6 +3,7 @@ package io.tidemark.log.recovery;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.TruncationMarker;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 
@@ -42,8 +43,7 @@ public record LogEvidence(
     /** Whether the last batch of the log may start above {@code previousEnd}. No later batch can tell. */
     public boolean allowsFinalGap(SegmentDirectory logDir, long segmentBase, long previousEnd, long lastOffset)
             throws IOException {
-        final boolean wasCompacted =
-                logDir.fileSystem().exists(logDir.directory().resolve(CleanerCheckpoint.FILE_NAME));
+        final boolean wasCompacted = logDir.fileSystem().exists(LogFile.CLEANER.in(logDir.directory()));
         final long cleanedOffset = CleanerCheckpoint.read(logDir, 0).cleanedOffset();
         if (isImported
                 || (wasCompacted

@@ -7,7 +7,7 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
@@ -30,7 +30,7 @@ public record MergeMarker(long baseOffset, long endOffset) {
     }
 
     private Path path(SegmentDirectory logDir) {
-        return logDir.path(baseOffset, SegmentFileName.MERGE);
+        return logDir.path(baseOffset, LogFile.MERGE);
     }
 
     /** Makes the rename durable, then deletes the segments with the given base offsets, then the marker. Idempotent. */
@@ -38,7 +38,7 @@ public record MergeMarker(long baseOffset, long endOffset) {
         final FileSystem fileSystem = logDir.fileSystem();
         fileSystem.syncDirectory(logDir.directory());
         for (final long base : replaced) {
-            new FoundSegment(logDir, logDir.path(base, SegmentFileName.LOG)).delete();
+            new FoundSegment(logDir, logDir.path(base, LogFile.SEGMENT)).delete();
         }
         if (!replaced.isEmpty()) {
             fileSystem.syncDirectory(logDir.directory());
@@ -50,20 +50,20 @@ public record MergeMarker(long baseOffset, long endOffset) {
 
     /** Completes or cancels the merge that a crash interrupted, and removes deleted files from {@code segments}. */
     static void recover(SegmentDirectory logDir, long baseOffset, List<Path> segments) throws IOException {
-        final Path path = logDir.path(baseOffset, SegmentFileName.MERGE);
+        final Path path = logDir.path(baseOffset, LogFile.MERGE);
         final Matcher content =
                 CONTENT.matcher(Objects.requireNonNullElse(SmallFile.readSealed(logDir.fileSystem(), path), ""));
         if (!content.matches()) {
             throw corrupt(path, "invalid marker");
         }
         final MergeMarker marker = new MergeMarker(baseOffset, SmallNumber.parse(content.group(1)));
-        final long covered = Math.min(marker.endOffset, endOf(logDir, logDir.path(baseOffset, SegmentFileName.LOG)));
+        final long covered = Math.min(marker.endOffset, endOf(logDir, logDir.path(baseOffset, LogFile.SEGMENT)));
         final List<Long> replaced = segments.stream()
-                .map(file -> SegmentFileName.baseOffset(file.getFileName().toString(), SegmentFileName.LOG))
+                .map(file -> LogFile.SEGMENT.offsetOf(file.getFileName().toString()))
                 .filter(base -> base > baseOffset && base < covered)
                 .toList();
         marker.complete(logDir, replaced);
-        replaced.forEach(base -> segments.remove(logDir.path(base, SegmentFileName.LOG)));
+        replaced.forEach(base -> segments.remove(logDir.path(base, LogFile.SEGMENT)));
     }
 
     private static long endOf(SegmentDirectory logDir, Path segment) throws IOException {

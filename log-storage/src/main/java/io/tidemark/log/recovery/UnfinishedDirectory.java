@@ -23,7 +23,7 @@ public final class UnfinishedDirectory {
 
     /** Returns false if the directory has a topic id, batch data, a non-zero base offset or an unknown file. */
     public static boolean is(FileSystem fileSystem, Path directory) throws IOException {
-        final String metadata = SmallFile.read(fileSystem, directory.resolve(PartitionMetadata.FILE_NAME));
+        final String metadata = SmallFile.read(fileSystem, LogFile.PARTITION_METADATA.in(directory));
         if (PartitionMetadata.parse(metadata).isPresent()
                 || PartitionMetadata.laterVersion(metadata).isPresent()) {
             return false;

@@ -5,7 +5,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -40,8 +40,8 @@ public record SegmentDirectory(
         return new TimeIndex(indexBytesMax, cache.memory());
     }
 
-    public Path path(long baseOffset, String suffix) {
-        return directory.resolve(SegmentFileName.of(baseOffset, suffix));
+    public Path path(long baseOffset, LogFile kind) {
+        return directory.resolve(kind.nameAt(baseOffset));
     }
 
     /**
@@ -51,7 +51,7 @@ public record SegmentDirectory(
      */
     @Nullable
     OffsetIndex readIndex(long baseOffset, int sizeBytes) {
-        final ByteBuffer content = readDerived(baseOffset, SegmentFileName.INDEX, indexSizeMax(sizeBytes));
+        final ByteBuffer content = readDerived(baseOffset, LogFile.INDEX, indexSizeMax(sizeBytes));
         return content == null ? null : OffsetIndex.decode(content, sizeBytes, indexBytesMax, cache.memory());
     }
 
@@ -65,7 +65,7 @@ public record SegmentDirectory(
         final SegmentSummary summary = readSummary(segment);
         final ByteBuffer content = summary == null
                 ? null
-                : readDerived(segment.baseOffset(), SegmentFileName.TIME_INDEX, indexSizeMax(segment.size()));
+                : readDerived(segment.baseOffset(), LogFile.TIME_INDEX, indexSizeMax(segment.size()));
         return summary == null || content == null || SegmentSummary.crcOf(content) != summary.timeIndexCrc()
                 ? null
                 : TimeIndex.decode(content, summary.maxTimestamp(), indexBytesMax, cache.memory());
@@ -78,7 +78,7 @@ public record SegmentDirectory(
      */
     @Nullable
     SegmentSummary readSummary(Segment segment) {
-        final ByteBuffer content = readDerived(segment.baseOffset(), SegmentFileName.SUMMARY, SegmentSummary.BYTES);
+        final ByteBuffer content = readDerived(segment.baseOffset(), LogFile.SUMMARY, SegmentSummary.BYTES);
         final SegmentSummary summary = content == null ? null : SegmentSummary.decode(content);
         if (summary == null) {
             return null;
@@ -102,8 +102,8 @@ public record SegmentDirectory(
      *
      * @return null when it is missing, unreadable or larger
      */
-    public @Nullable ByteBuffer readDerived(long baseOffset, String suffix, int bytesMax) {
-        final Path path = path(baseOffset, suffix);
+    public @Nullable ByteBuffer readDerived(long baseOffset, LogFile kind, int bytesMax) {
+        final Path path = path(baseOffset, kind);
         if (!fileSystem.exists(path)) {
             return null;
         }
@@ -132,21 +132,21 @@ public record SegmentDirectory(
     private void writeIndexes(Segment segment, OffsetIndex index, TimeIndex times, byte[] chunk) throws IOException {
         final int size = segment.size();
         final long baseOffset = segment.baseOffset();
-        writeEntries(baseOffset, SegmentFileName.INDEX, (from, into) -> index.encode(from, size, into), chunk);
-        final int crc = writeEntries(baseOffset, SegmentFileName.TIME_INDEX, times::encode, chunk);
+        writeEntries(baseOffset, LogFile.INDEX, (from, into) -> index.encode(from, size, into), chunk);
+        final int crc = writeEntries(baseOffset, LogFile.TIME_INDEX, times::encode, chunk);
         final SegmentSummary summary = size == 0
                 ? new SegmentSummary(0, 0, 0, -1, times.maxTimestamp(), crc)
                 : summaryOf(segment, index, times.maxTimestamp(), crc, chunk);
         if (summary != null && segment.hasAllTimes()) {
-            writeDerived(baseOffset, SegmentFileName.SUMMARY, summary.encode());
+            writeDerived(baseOffset, LogFile.SUMMARY, summary.encode());
         }
     }
 
     /** Writes the file of an index piece by piece, because a whole one takes megabytes; returns its checksum. */
-    private int writeEntries(long baseOffset, String suffix, EntrySource source, byte[] chunk) throws IOException {
+    private int writeEntries(long baseOffset, LogFile kind, EntrySource source, byte[] chunk) throws IOException {
         final CRC32C crc = new CRC32C();
         final ByteBuffer entries = ByteBuffer.wrap(chunk);
-        try (FileHandle file = fileSystem.open(path(baseOffset, suffix), OpenMode.CREATE)) {
+        try (FileHandle file = fileSystem.open(path(baseOffset, kind), OpenMode.CREATE)) {
             file.truncate(0);
             long at = 0;
             int next = source.encode(0, entries);
@@ -184,8 +184,8 @@ public record SegmentDirectory(
         }
     }
 
-    public void writeDerived(long baseOffset, String suffix, ByteBuffer content) throws IOException {
-        try (FileHandle file = fileSystem.open(path(baseOffset, suffix), OpenMode.CREATE)) {
+    public void writeDerived(long baseOffset, LogFile kind, ByteBuffer content) throws IOException {
+        try (FileHandle file = fileSystem.open(path(baseOffset, kind), OpenMode.CREATE)) {
             file.truncate(0);
             file.write(content, 0);
         }
@@ -196,9 +196,9 @@ public record SegmentDirectory(
      * part, and stays readable until the last lease is released.
      */
     public void cutTail(long baseOffset, int sizeBytes, boolean isLeased) throws IOException {
-        final Path path = path(baseOffset, SegmentFileName.LOG);
+        final Path path = path(baseOffset, LogFile.SEGMENT);
         if (isLeased) {
-            final Path copy = path.resolveSibling(path.getFileName() + SegmentFileName.TEMPORARY);
+            final Path copy = LogFile.UNFINISHED.beside(path);
             copy(path, copy, sizeBytes);
             fileSystem.rename(copy, path);
             fileSystem.syncDirectory(directory);
@@ -208,7 +208,7 @@ public record SegmentDirectory(
                 file.force();
             }
         }
-        if (fileSystem.delete(path(baseOffset, SegmentFileName.TRUNCATED))) {
+        if (fileSystem.delete(path(baseOffset, LogFile.TRUNCATED))) {
             fileSystem.syncDirectory(directory);
         }
     }

@@ -2,7 +2,7 @@ package io.tidemark.log.segment;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ final class SegmentFile {
 
     /** Not stored, because it would more than double the heap of a closed segment. */
     Path path() {
-        return directory.path(baseOffset, SegmentFileName.LOG);
+        return directory.path(baseOffset, LogFile.SEGMENT);
     }
 
     /** The open file; it is opened when it is not. */

@@ -1,10 +1,10 @@
 package io.tidemark.log.state;
 
-import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -56,7 +56,7 @@ public final class DirectorySync {
         if (!isPending()) {
             return;
         }
-        final Path metadata = directory.resolve(PartitionMetadata.FILE_NAME);
+        final Path metadata = LogFile.PARTITION_METADATA.in(directory);
         final String content = isDoubtful ? SmallFile.read(fileSystem, metadata) : null;
         if (content != null) {
             // Rewritten, because repeating a failed fsync can falsely succeed (D-05).

@@ -11,7 +11,7 @@ import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.integrity.LogSalvage;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.LoggerNames;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
@@ -45,8 +45,8 @@ final class ClosedLog {
         this.store = store;
         this.isImported = isImported;
         this.isOnlyCopy = isOnlyCopy;
-        final boolean isMovedIn = store.isMovedIn(partition)
-                && fileSystem.exists(logDir.directory().resolve(LowerBounds.FILE_NAME));
+        final boolean isMovedIn =
+                store.isMovedIn(partition) && fileSystem.exists(LogFile.BOUNDS.in(logDir.directory()));
         this.bounds = isOnlyCopy && !isMovedIn
                 ? LowerBounds.read(fileSystem, logDir.directory())
                 : LowerBounds.none(fileSystem);
@@ -86,7 +86,7 @@ final class ClosedLog {
                 ? Long.MAX_VALUE
                 : fileSystem.list(logDir.directory()).stream()
                         .mapToLong(file ->
-                                SegmentFileName.baseOffset(file.getFileName().toString(), SegmentFileName.LOG))
+                                LogFile.SEGMENT.offsetOf(file.getFileName().toString()))
                         .filter(base -> base >= 0)
                         .min()
                         .orElse(Long.MAX_VALUE);
@@ -152,11 +152,11 @@ final class ClosedLog {
         final long harms = findings.harms();
         final Path directory = logDir.directory();
         long closedSize = store.closedSizeBytes(partition);
-        final boolean isMarked = fileSystem.exists(directory.resolve(MissingMarker.FILE_NAME));
+        final boolean isMarked = fileSystem.exists(LogFile.MISSING.in(directory));
         try {
             closedSize = isMarked ? MissingMarker.sizeBytes(fileSystem, directory) : closedSize;
         } catch (final IOException corruptMarker) {
-            findings.problem("missing-files marker is corrupt: file=" + directory.resolve(MissingMarker.FILE_NAME));
+            findings.problem("missing-files marker is corrupt: file=" + LogFile.MISSING.in(directory));
         }
         final long size = StoreMetadata.sizeOf(fileSystem, directory);
         if (size < closedSize) {

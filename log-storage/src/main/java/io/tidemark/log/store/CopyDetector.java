@@ -2,9 +2,9 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CopyEvidence;
-import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -28,7 +28,7 @@ final class CopyDetector {
     /** Must be created before the store changes the directory. */
     CopyDetector(FileSystem fileSystem, Path directory, StoreState state) throws IOException {
         this.fileSystem = fileSystem;
-        this.identityFile = directory.resolve(StoreFiles.META);
+        this.identityFile = LogFile.META.in(directory);
         long latestMs = fileSystem.statusChangedMs(identityFile);
         if (latestMs > 0) {
             for (final TopicPartition partition : new LogDirectories(fileSystem, directory).existing()) {

@@ -2,12 +2,10 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
-import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.PartitionMetadata;
-import io.tidemark.log.checkpoint.RecoveredMarker;
 import io.tidemark.log.checkpoint.SmallFile;
-import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.recovery.UnfinishedDirectory;
 import java.io.IOException;
@@ -30,7 +28,7 @@ public final class DirectoryLayout {
 
     /** Rejects a partition directory that was given as a data directory. */
     static void requireDataDirectory(FileSystem fileSystem, Path directory) throws IOException {
-        if (!fileSystem.exists(directory.resolve(StoreFiles.META)) && has(fileSystem, directory, SegmentFileName.LOG)) {
+        if (!fileSystem.exists(LogFile.META.in(directory)) && has(fileSystem, directory, LogFile.SEGMENT.text())) {
             throw new UnsupportedFormatException(
                     "this is a partition directory, not a data directory: directory=" + directory
                             + "; open its parent with LogStore.open, or copy it to DIR/log-0 and call Log.open(DIR)");
@@ -45,7 +43,7 @@ public final class DirectoryLayout {
         }
         try {
             for (final TopicPartition other : directories.existing()) {
-                if (has(fileSystem, directories.directoryOf(other), SegmentFileName.LOG)) {
+                if (has(fileSystem, directories.directoryOf(other), LogFile.SEGMENT.text())) {
                     throw new UnsupportedFormatException(
                             "data directory holds other partitions and no standalone log: directory=" + directory
                                     + ", found=" + other + ", expected=" + standalone + "; open it with LogStore.open");
@@ -62,7 +60,7 @@ public final class DirectoryLayout {
         // Our own logs can lose their id in a power failure before the first flush, and are then quarantined.
         if (lacksTopicId(log) && isForeign(log)) {
             throw new UnsupportedFormatException(
-                    "log has records but no topic id: file=" + log.resolve(PartitionMetadata.FILE_NAME)
+                    "log has records but no topic id: file=" + LogFile.PARTITION_METADATA.in(log)
                             + "; write the lines 'version: 0' and 'topic_id: <id>' to that file,"
                             + " or copy the directory to DIR/log-0 and call Log.open(DIR)");
         }
@@ -86,14 +84,14 @@ public final class DirectoryLayout {
         final String text = PartitionMetadata.encode(topicId);
         final boolean isForeign = isForeign(log);
         // Kafka's form keeps the log recognizable as imported if this open fails.
-        SmallFile.replace(fileSystem, log.resolve(PartitionMetadata.FILE_NAME), isForeign ? text.strip() : text);
+        SmallFile.replace(fileSystem, LogFile.PARTITION_METADATA.in(log), isForeign ? text.strip() : text);
         if (!isForeign) {
             ClosedLog.warn("the topic id of the log was missing or corrupt, and was written again: directory=" + log);
         }
     }
 
     private boolean isForeign(Path log) throws IOException {
-        return (isFirstUse || hasKafkaIndexes(log)) && !fileSystem.exists(log.resolve(LowerBounds.FILE_NAME));
+        return (isFirstUse || hasKafkaIndexes(log)) && !fileSystem.exists(LogFile.BOUNDS.in(log));
     }
 
     boolean isUnfinished(Path log) throws IOException {
@@ -102,34 +100,34 @@ public final class DirectoryLayout {
 
     /** Whether a log was written elsewhere and has not been opened successfully here. */
     boolean isImported(Path log) throws IOException {
-        if (fileSystem.exists(log.resolve(RecoveredMarker.FILE_NAME))
-                || fileSystem.exists(log.resolve(LowerBounds.FILE_NAME))
-                || has(fileSystem, log, SegmentFileName.SUMMARY)) {
+        if (fileSystem.exists(LogFile.RECOVERED.in(log))
+                || fileSystem.exists(LogFile.BOUNDS.in(log))
+                || has(fileSystem, log, LogFile.SUMMARY.text())) {
             return false;
         }
         // Kafka ends this file without a line feed; logs created here never do.
-        final String metadata = SmallFile.read(fileSystem, log.resolve(PartitionMetadata.FILE_NAME));
+        final String metadata = SmallFile.read(fileSystem, LogFile.PARTITION_METADATA.in(log));
         return isFirstUse || (metadata != null && !metadata.endsWith("\n"));
     }
 
     /** Rewrites the topic id in Tidemark's format, after which the log no longer counts as imported. */
     void finishImport(Path log, UUID topicId) throws IOException {
-        SmallFile.replace(fileSystem, log.resolve(PartitionMetadata.FILE_NAME), PartitionMetadata.encode(topicId));
+        SmallFile.replace(fileSystem, LogFile.PARTITION_METADATA.in(log), PartitionMetadata.encode(topicId));
     }
 
     /** We write a summary with each index; Kafka writes none. */
     private boolean hasKafkaIndexes(Path log) throws IOException {
-        return has(fileSystem, log, SegmentFileName.INDEX) && !has(fileSystem, log, SegmentFileName.SUMMARY);
+        return has(fileSystem, log, LogFile.INDEX.text()) && !has(fileSystem, log, LogFile.SUMMARY.text());
     }
 
     private boolean lacksTopicId(Path log) throws IOException {
-        final Path file = log.resolve(PartitionMetadata.FILE_NAME);
+        final Path file = LogFile.PARTITION_METADATA.in(log);
         final String text = SmallFile.read(fileSystem, file);
         PartitionMetadata.laterVersion(text).ifPresent(version -> {
             throw SmallFile.unsupportedVersion(file, version);
         });
         return PartitionMetadata.parse(text).isEmpty()
-                && has(fileSystem, log, SegmentFileName.LOG)
+                && has(fileSystem, log, LogFile.SEGMENT.text())
                 && !UnfinishedDirectory.is(fileSystem, log);
     }
 

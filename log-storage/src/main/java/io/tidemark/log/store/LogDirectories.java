@@ -11,7 +11,7 @@ import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.UnfinishedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -105,7 +105,7 @@ public final class LogDirectories {
 
     /** Whether a power failure lost the topic id of a log created here. */
     boolean hasLostTopicId(TopicPartition partition) throws IOException {
-        final String text = SmallFile.read(fileSystem, directoryOf(partition).resolve(PartitionMetadata.FILE_NAME));
+        final String text = SmallFile.read(fileSystem, LogFile.PARTITION_METADATA.in(directoryOf(partition)));
         return text != null
                 && PartitionMetadata.parse(text).isEmpty()
                 && PartitionMetadata.laterVersion(text).isEmpty();
@@ -128,7 +128,7 @@ public final class LogDirectories {
                     + " directory=" + logDir + "; choose another name for the topic");
         }
         makeEmpty(partition, logDir);
-        try (FileHandle file = fileSystem.open(logDir.resolve(PartitionMetadata.FILE_NAME), OpenMode.CREATE)) {
+        try (FileHandle file = fileSystem.open(LogFile.PARTITION_METADATA.in(logDir), OpenMode.CREATE)) {
             file.truncate(0);
             file.write(ByteBuffer.wrap(PartitionMetadata.encode(topicId).getBytes(StandardCharsets.UTF_8)), 0);
         }
@@ -242,7 +242,7 @@ public final class LogDirectories {
         String last = "";
         for (final Path path : fileSystem.list(logDir)) {
             final String name = path.getFileName().toString();
-            if (name.endsWith(SegmentFileName.LOG) && name.compareTo(last) > 0) {
+            if (name.endsWith(LogFile.SEGMENT.text()) && name.compareTo(last) > 0) {
                 last = name;
             }
         }
@@ -250,7 +250,7 @@ public final class LogDirectories {
     }
 
     Optional<UUID> topicIdIn(Path logDir) throws IOException {
-        return PartitionMetadata.parse(SmallFile.read(fileSystem, logDir.resolve(PartitionMetadata.FILE_NAME)));
+        return PartitionMetadata.parse(SmallFile.read(fileSystem, LogFile.PARTITION_METADATA.in(logDir)));
     }
 
     /** Deletes a directory and its contents, if it exists. Symbolic links are removed, never followed. */

@@ -12,6 +12,7 @@ import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.LogRecovery;
@@ -257,8 +258,7 @@ public final class LogLoader {
             throws IOException {
         try {
             final RecoveredLog recovered = new LogRecovery(logDir, host.cleanup(), evidence).open();
-            if (evidence.closedSizeBytes() > 0
-                    && fileSystem.exists(logDir.directory().resolve(MissingMarker.FILE_NAME))) {
+            if (evidence.closedSizeBytes() > 0 && fileSystem.exists(LogFile.MISSING.in(logDir.directory()))) {
                 MissingMarker.remove(fileSystem, logDir.directory());
             }
             return recovered;

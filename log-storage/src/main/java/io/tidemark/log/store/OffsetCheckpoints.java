@@ -10,6 +10,7 @@ import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.state.LogStartChange;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,7 +58,7 @@ public final class OffsetCheckpoints {
             throws IOException {
         this.directory = directory;
         this.recoveryFiles = SealedOffsets.recoveryPoints(fileSystem, directory);
-        this.highWatermarkFile = new OffsetCheckpoint(fileSystem, directory.resolve("replication-offset-checkpoint"));
+        this.highWatermarkFile = new OffsetCheckpoint(fileSystem, LogFile.HIGH_WATERMARKS.in(directory));
         this.logStartFiles = SealedOffsets.logStarts(fileSystem, directory);
         this.intervalNs = intervalNs;
         this.clock = clock;

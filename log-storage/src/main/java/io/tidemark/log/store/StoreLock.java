@@ -4,13 +4,13 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.LockHeldException;
 import io.tidemark.log.io.internal.DirectoryOwnership;
+import io.tidemark.log.layout.LogFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /** Locks a data directory against other processes and stores. */
 public final class StoreLock {
-    private static final String LOCK = ".lock";
 
     private StoreLock() {}
 
@@ -18,9 +18,9 @@ public final class StoreLock {
         try {
             fileSystem.createDirectories(directory);
             DirectoryLayout.requireDataDirectory(fileSystem, directory);
-            final Closeable lock = fileSystem.lock(directory.resolve(LOCK));
+            final Closeable lock = fileSystem.lock(LogFile.LOCK.in(directory));
             try {
-                return new DirectoryOwnership(fileSystem, directory.resolve(LOCK), lock);
+                return new DirectoryOwnership(fileSystem, LogFile.LOCK.in(directory), lock);
             } catch (final IOException e) {
                 throw giveBack(lock, directory, e);
             }

@@ -5,14 +5,13 @@ import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
 import io.tidemark.log.checkpoint.MissingMarker;
-import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.RecoveredMarker;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.retention.WallClockHistory;
 import io.tidemark.log.state.StoreClock;
@@ -136,7 +135,7 @@ public final class StoreMetadata {
     }
 
     private boolean hasNoTopicId(Path logDir) {
-        return fileSystem.isDirectory(logDir) && !fileSystem.exists(logDir.resolve(PartitionMetadata.FILE_NAME));
+        return fileSystem.isDirectory(logDir) && !fileSystem.exists(LogFile.PARTITION_METADATA.in(logDir));
     }
 
     private static List<Path> directoriesIn(FileSystem fileSystem, Path directory) throws IOException {
@@ -313,7 +312,7 @@ public final class StoreMetadata {
     }
 
     private boolean isRejected(Path logDir) {
-        return fileSystem.exists(logDir.resolve(MissingMarker.FILE_NAME));
+        return fileSystem.exists(LogFile.MISSING.in(logDir));
     }
 
     /** Bytes of a log's segments, {@code Long.MAX_VALUE} when its directory is gone or cannot be read. */
@@ -324,7 +323,7 @@ public final class StoreMetadata {
         try {
             long sizeBytes = 0;
             for (final Path file : fileSystem.list(logDir)) {
-                if (file.toString().endsWith(SegmentFileName.LOG)) {
+                if (file.toString().endsWith(LogFile.SEGMENT.text())) {
                     sizeBytes += fileSystem.sizeOf(file);
                 }
             }

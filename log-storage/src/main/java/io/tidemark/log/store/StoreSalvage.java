@@ -14,6 +14,7 @@ import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentDirectory;
@@ -60,14 +61,14 @@ public final class StoreSalvage {
     }
 
     private boolean isDataDirectory(Path path) {
-        return fileSystem.exists(path.resolve(StoreFiles.META)) || fileSystem.exists(path.resolve(StoreFiles.STATE));
+        return fileSystem.exists(LogFile.META.in(path)) || fileSystem.exists(LogFile.STORE_STATE.in(path));
     }
 
     @SuppressWarnings("try") // Only the closing matters.
     private SalvageReport run(SalvageProgress progress, boolean withLogs) {
         if (!isDataDirectory(directory)) {
-            throw new StorageException("not a data directory: directory=" + directory + ", it has no " + StoreFiles.META
-                    + "; give the directory that the log was opened with");
+            throw new StorageException("not a data directory: directory=" + directory + ", it has no "
+                    + LogFile.META.text() + "; give the directory that the log was opened with");
         }
         try (Closeable unused = StoreLock.take(fileSystem, directory)) {
             final LogDirectories directories = new LogDirectories(fileSystem, directory);
@@ -123,7 +124,7 @@ public final class StoreSalvage {
             throws IOException {
         final DirectoryLayout layout =
                 new DirectoryLayout(fileSystem, store.state().equals(StoreState.NEW));
-        final Path idFile = path.resolve(PartitionMetadata.FILE_NAME);
+        final Path idFile = LogFile.PARTITION_METADATA.in(path);
         final String id = SmallFile.read(fileSystem, idFile);
         final boolean lacksId = PartitionMetadata.parse(id).isEmpty()
                 && (store.offsets().recoveryPoint(partition) > 0 || !layout.isUnfinished(path));

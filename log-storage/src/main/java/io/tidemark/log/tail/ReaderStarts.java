@@ -2,6 +2,7 @@ package io.tidemark.log.tail;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.state.CleanerProgress;
 import io.tidemark.log.state.LogContext;
@@ -17,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * first pass over a compacted log. For all others it is 0. Guarded by the lock of the positions.
  */
 public final class ReaderStarts {
-    private static final String FILE_NAME = "tidemark.readers";
 
     private final LogContext context;
     private final LogSettings settings;
@@ -29,7 +29,7 @@ public final class ReaderStarts {
         settings = owners.settings();
         progress = owners.progress();
 
-        file = new PositionsFile(context.files().fileSystem(), context.files().directory(), FILE_NAME);
+        file = new PositionsFile(context.files().fileSystem(), context.files().directory(), LogFile.READERS.text());
     }
 
     /** Returns the value for a reader that resumes at its stored position. */

@@ -1,6 +1,5 @@
 package io.tidemark.log.write;
 
-import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogDurability;
 import io.tidemark.log.io.FileSystem;
@@ -8,7 +7,8 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.StoreFileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
@@ -309,6 +309,6 @@ public final class ActiveSegment {
         }
         segment.retire();
         context.files().fileSystem().delete(segment.path());
-        context.files().fileSystem().delete(context.files().path(segment.baseOffset(), SegmentFileName.INDEX));
+        context.files().fileSystem().delete(context.files().path(segment.baseOffset(), LogFile.INDEX));
     }
 }

@@ -2,6 +2,7 @@ package io.tidemark.log.write;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,12 +13,11 @@ import java.nio.file.Path;
  * al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020.
  */
 public final class FailureMarker {
-    private static final String NAME = "tidemark.failed";
 
     private FailureMarker() {}
 
     private static Path path(SegmentDirectory logDir) {
-        return logDir.directory().resolve(NAME);
+        return LogFile.FAILED.in(logDir.directory());
     }
 
     /** Writes the marker on a best-effort basis. */

@@ -18,6 +18,7 @@ import io.tidemark.log.format.RecordFields;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.state.FlushPoint;
@@ -37,7 +38,6 @@ import org.agrona.DirectBuffer;
  * unless stated otherwise. During a hold, the owner stores under {@code holdLock}, so that any thread can flush.
  */
 public final class LogAppender {
-    private static final String GAP_MARKER = "tidemark.gaps";
     private static final int GATHERED_MAX = 1 << 20;
 
     private final LogContext context;
@@ -293,7 +293,7 @@ public final class LogAppender {
         try {
             context.files()
                     .fileSystem()
-                    .open(context.files().directory().resolve(GAP_MARKER), OpenMode.CREATE)
+                    .open(LogFile.GAPS.in(context.files().directory()), OpenMode.CREATE)
                     .close();
             flushPoint.directorySync().changed();
             hasGapMarker = true;

@@ -12,7 +12,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.CheckedWalk;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
@@ -241,7 +241,7 @@ public final class LogTruncation {
     }
 
     private Path historyPath() {
-        return context.files().directory().resolve(TruncationHistory.FILE_NAME);
+        return LogFile.TRUNCATIONS.in(context.files().directory());
     }
 
     private void discardFiles(Segment active, @Nullable Segment split) throws IOException {
@@ -255,7 +255,7 @@ public final class LogTruncation {
     }
 
     private Path markerOf(Segment split) {
-        return context.files().path(split.baseOffset(), SegmentFileName.TRUNCATED);
+        return context.files().path(split.baseOffset(), LogFile.TRUNCATED);
     }
 
     /** Schedules the old view's files for cleanup after their last lease. */

@@ -3,7 +3,7 @@ package io.tidemark.log.write;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.MappedFile;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
@@ -109,10 +109,10 @@ public final class SegmentRemoval {
         } catch (final NoSuchFileException e) {
             // Already gone; still remove the derived files.
         }
-        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.INDEX));
-        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.TIME_INDEX));
-        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.SUMMARY));
-        fileSystem.delete(context.files().path(segment.baseOffset(), SegmentFileName.TRUNCATED));
+        fileSystem.delete(context.files().path(segment.baseOffset(), LogFile.INDEX));
+        fileSystem.delete(context.files().path(segment.baseOffset(), LogFile.TIME_INDEX));
+        fileSystem.delete(context.files().path(segment.baseOffset(), LogFile.SUMMARY));
+        fileSystem.delete(context.files().path(segment.baseOffset(), LogFile.TRUNCATED));
         fileSystem.syncDirectory(context.files().directory());
         context.cleanup().renamed(segment.path(), deleted);
     }
@@ -124,6 +124,6 @@ public final class SegmentRemoval {
     }
 
     private Path deletedPath(Segment segment) {
-        return context.files().path(segment.baseOffset(), SegmentFileName.LOG + SegmentFileName.DELETED);
+        return LogFile.DELETED.beside(segment.path());
     }
 }

@@ -7,7 +7,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.SliceLease;
@@ -105,7 +105,7 @@ public final class SnapshotFiles {
         boolean isAny = false;
 
         for (final Path path : context.files().fileSystem().list(context.files().directory())) {
-            final long offset = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.SNAPSHOT);
+            final long offset = LogFile.SNAPSHOT.offsetOf(path.getFileName().toString());
             isAny |= offset >= 0;
             if (offset > aboveOffset && offset <= upToOffset) {
                 offsets.add(offset);
@@ -123,7 +123,7 @@ public final class SnapshotFiles {
      * @return null when it is missing, cannot be read or is corrupt
      */
     public @Nullable ProducerSnapshot read(long offset) {
-        final ByteBuffer content = context.files().readDerived(offset, SegmentFileName.SNAPSHOT, BYTES_MAX);
+        final ByteBuffer content = context.files().readDerived(offset, LogFile.SNAPSHOT, BYTES_MAX);
         return content == null ? null : ProducerSnapshot.decode(offset, content);
     }
 
@@ -136,7 +136,7 @@ public final class SnapshotFiles {
         }
         mayHaveSnapshots = true;
         try {
-            context.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, snapshot.encode());
+            context.files().writeDerived(snapshot.offset(), LogFile.SNAPSHOT, snapshot.encode());
         } catch (final NoSpaceException | NoDescriptorException e) {
             // Snapshots are optional, and a partial file fails its checksum.
         }
@@ -190,7 +190,7 @@ public final class SnapshotFiles {
     public void writeWithNewProof(ProducerSnapshot snapshot) throws IOException {
         final ByteBuffer content = withCurrentProof(snapshot);
         if (content != null) {
-            context.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, content);
+            context.files().writeDerived(snapshot.offset(), LogFile.SNAPSHOT, content);
         }
     }
 
@@ -211,6 +211,6 @@ public final class SnapshotFiles {
 
     private void delete(long offset) throws IOException {
         final FileSystem fileSystem = context.files().fileSystem();
-        fileSystem.delete(context.files().path(offset, SegmentFileName.SNAPSHOT));
+        fileSystem.delete(context.files().path(offset, LogFile.SNAPSHOT));
     }
 }

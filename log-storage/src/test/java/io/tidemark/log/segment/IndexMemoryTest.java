@@ -8,7 +8,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.SystemFileSystem;
-import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -99,7 +99,7 @@ class IndexMemoryTest {
                 new SegmentDirectory(new SystemFileSystem(), directory.resolve("log-0"), cache, 1 << 20, 1);
         long second = 0;
         try (Log log = Log.openSingleWriter(directory, config)) {
-            while (second == 0 || Files.notExists(segments.path(second, SegmentFileName.LOG))) {
+            while (second == 0 || Files.notExists(segments.path(second, LogFile.SEGMENT))) {
                 second = log.append(new byte[1]);
             }
         }
@@ -119,7 +119,7 @@ class IndexMemoryTest {
     }
 
     private static Segment closed(SegmentDirectory segments, long baseOffset) throws IOException {
-        final long bytes = Files.size(segments.path(baseOffset, SegmentFileName.LOG));
+        final long bytes = Files.size(segments.path(baseOffset, LogFile.SEGMENT));
         return new Segment(segments, baseOffset, (int) bytes, null, null, true);
     }
 }

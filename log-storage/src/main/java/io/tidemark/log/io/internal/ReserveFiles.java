@@ -11,11 +11,11 @@ import java.util.SplittableRandom;
 
 /**
  * Files that hold blocks and inodes for the metadata that a log must write to free a full disk. They are deleted one at
- * a time, so that another program can take little of the space, and are never flushed. There is one for each 4 KiB of the log, so they take no more space than deleting its records would free. Thread-safe; I/O runs under the
- * monitor, which is taken last.
+ * a time, so that another program can take little of the space, and are never flushed. There is one for each 4 KiB of
+ * the log, so they take no more space than deleting its records would free. Thread-safe; I/O runs under the monitor,
+ * which is taken last.
  */
 public final class ReserveFiles {
-    public static final String DIRECTORY = "tidemark.reserve";
     static final int FILES = 16;
     private static final int FILE_BYTES = 4096;
 
@@ -34,13 +34,16 @@ public final class ReserveFiles {
     /** How many files to keep, or -1 if this store keeps none. Written under the monitor. */
     private volatile int wanted = -1;
 
-    ReserveFiles(FileSystem disk, Path dataDirectory, DirectoryOwnership ownership) {
+    ReserveFiles(FileSystem disk, Path directory, DirectoryOwnership ownership) {
         this.disk = disk;
         this.ownership = ownership;
-        directory = dataDirectory.resolve(DIRECTORY);
+        this.directory = directory;
     }
 
-    /** Creates the files for a log of this size, and again after each use. Without this call, only those of an earlier run are used. */
+    /**
+     * Creates the files for a log of this size, and again after each use. Without this call, only those of an earlier
+     * run are used.
+     */
     public synchronized void keep(long logBytes) {
         wanted = Math.max(0, wanted);
         // A log that has shrunk keeps its files.

@@ -17,11 +17,11 @@ public final class StoreFileSystem extends ForwardingFileSystem {
     private final DirectoryOwnership ownership;
     private final ReserveFiles reserve;
 
-    public StoreFileSystem(FileSystem disk, Path directory, DirectoryOwnership ownership) {
+    public StoreFileSystem(FileSystem disk, Path reserveDirectory, DirectoryOwnership ownership) {
         super(disk);
         this.disk = disk;
         this.ownership = ownership;
-        reserve = new ReserveFiles(disk, directory, ownership);
+        reserve = new ReserveFiles(disk, reserveDirectory, ownership);
     }
 
     public ReserveFiles reserve() {
