@@ -22,15 +22,21 @@ public final class ConnectionQuota {
             rejections++;
             return false;
         }
-        count++;
         byAddress.merge(address, 1, Integer::sum);
+        count++;
         return true;
     }
 
     /** Reverses one successful {@link #tryAcquire}. */
     public synchronized void release(String address) {
         count--;
-        byAddress.computeIfPresent(address, (key, held) -> held == 1 ? null : held - 1);
+        // Without a lambda, whose first use would allocate.
+        final int held = byAddress.getOrDefault(address, 1);
+        if (held == 1) {
+            byAddress.remove(address);
+        } else {
+            byAddress.put(address, held - 1);
+        }
     }
 
     public synchronized int count() {

@@ -160,11 +160,11 @@ final class InboundGuard {
 
     void onClosed(@Nullable Throwable cause) {
         owner.remove(this);
-        if (account != null) {
-            account.close();
-        }
         if (clientAddress != null) {
             limits.clients().release(clientAddress);
+        }
+        if (account != null) {
+            account.close();
         }
         if (cause instanceof OutOfMemoryError) {
             report(ConnectionProblem.OUT_OF_MEMORY, ", cause=" + cause);

@@ -63,6 +63,8 @@ final class NettyConnection implements RawConnection, FrameSink {
     private boolean resumeDeferred;
     private boolean writableDeferred;
     private boolean closedByUs;
+    private boolean wasConnecting;
+    private boolean isCloseDeferred;
     private boolean isLeaving;
     private boolean hasRead;
     private boolean isDeliveringRest;
@@ -205,6 +207,10 @@ final class NettyConnection implements RawConnection, FrameSink {
         if (on != channel.config().isAutoRead()) {
             channel.config().setAutoRead(on);
         }
+    }
+
+    Channel channel() {
+        return channel;
     }
 
     SendBuffer sendBuffer() {
@@ -452,6 +458,15 @@ final class NettyConnection implements RawConnection, FrameSink {
         final ChannelFuture unused = channel.close();
     }
 
+    /** Repeats a close that ran out of memory, which Netty does not report. Does nothing to an intact connection. */
+    void finishClose() {
+        if (state == State.CLOSED || !channel.isOpen()) {
+            onChannelClosed();
+        } else if (closedByUs || cause != null) {
+            closeChannel();
+        }
+    }
+
     /** Closes after a failure. The handler receives the first failure, unless a local close preceded it. */
     void closeFor(Throwable failure) {
         setCause(failure);
@@ -498,20 +513,15 @@ final class NettyConnection implements RawConnection, FrameSink {
     }
 
     private void onChannelClosed() {
-        if (state == State.CLOSED) {
+        if (isCloseDeferred) {
             return;
         }
-        final boolean wasConnecting = state == State.CONNECTING;
+        wasConnecting |= state == State.CONNECTING;
         state = State.CLOSED;
         memory.leave();
         final FrameAssembler rest =
                 framing == Framing.RAW && !closedByUs && !wasConnecting && !isStreamBroken(cause) ? assembler : null;
-        // Drop the buffer together with its budget. The old assembler may still be delivering a frame.
-        assembler = new FrameAssembler(transport.frameLengthMax(), this);
-        if (guard != null) {
-            guard.onClosed(cause);
-            guard = null;
-        }
+        final FrameAssembler empty = new FrameAssembler(transport.frameLengthMax(), this);
         // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
             if (tls != null && wasConnecting) {
@@ -527,6 +537,14 @@ final class NettyConnection implements RawConnection, FrameSink {
                 handler.onClosed(this, cause);
             }
         });
+        isCloseDeferred = true;
+        // Drop the buffer together with its budget. The old assembler may still be delivering a frame.
+        assembler = empty;
+        final InboundGuard released = guard;
+        guard = null;
+        if (released != null) {
+            released.onClosed(cause);
+        }
     }
 
     private static boolean isStreamBroken(@Nullable Throwable failure) {

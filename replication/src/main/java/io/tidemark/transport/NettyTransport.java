@@ -5,8 +5,6 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.DefaultChannelPromise;
@@ -53,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NettyTransport implements Transport {
     private static final int BACKLOG = 1024;
+    private static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Running a task is enough to wake the loop. */
     @SuppressWarnings("UnnecessaryLambda") // A method reference would allocate at its first use.
@@ -77,10 +76,11 @@ public final class NettyTransport implements Transport {
     private final HandshakeThreads handshakeThreads;
     private final @Nullable InboundGuards guards;
     private final AtomicBoolean wakeRequested = new AtomicBoolean();
-    private final List<Channel> listeners = new ArrayList<>();
+    private final List<ListeningSocket> listeners = new ArrayList<>();
     private final Set<NettyConnection> connections = new HashSet<>();
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
     private long nextConnectionId = 1;
+    private long checkAtNs;
     private boolean running;
     private boolean closed;
     private boolean isReleased;
@@ -108,7 +108,8 @@ public final class NettyTransport implements Transport {
         final IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.loop = new ManualIoEventLoop(Thread.currentThread(), handlers);
         this.resolver = new HostResolver(name + "-resolver", lookup, this::execute);
-        this.guards = limits == null ? null : new InboundGuards(limits, loop, this);
+        this.guards = limits == null ? null : new InboundGuards(limits, this);
+        this.checkAtNs = loop.ticker().nanoTime() + CHECK_INTERVAL_NS;
         this.replyBuffers =
                 new ReplyBuffers(allocator, directMemoryMax(), limits == null ? null : limits.replyMemory());
         this.chunks = new ChunkPool(
@@ -157,7 +158,7 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void park(long timeoutNs) {
-        final boolean wait = timeoutNs > 0 && deferred.isEmpty() && !wakeRequested.get();
+        final boolean wait = timeoutNs > 0 && !wakeRequested.get();
         try {
             run(wait ? timeoutNs : -1);
         } finally {
@@ -199,12 +200,32 @@ public final class NettyTransport implements Transport {
         checkNotRunning();
         running = true;
         try {
-            int work = waitNs > 0 ? loop.run(waitNs) : loop.runNow();
+            final long nowNs = loop.ticker().nanoTime();
+            if (nowNs - checkAtNs >= 0) {
+                checkAtNs = nowNs + CHECK_INTERVAL_NS;
+                check();
+            }
+            // Only a broker has deadlines here to wake up for.
+            final long limitNs = guards == null ? waitNs : Math.min(waitNs, checkAtNs - nowNs);
+            int work = limitNs > 0 && deferred.isEmpty() ? loop.run(limitNs) : loop.runNow();
             work += runDeferred();
             throwFailure();
             return work;
         } finally {
             running = false;
+        }
+    }
+
+    /** Enforces deadlines, and repeats what a lack of memory has cut short. A timer of Netty's could be lost too. */
+    private void check() {
+        try {
+            listeners.forEach(ListeningSocket::recover);
+            connections.forEach(NettyConnection::finishClose);
+            if (guards != null) {
+                guards.check(CHECK_INTERVAL_NS);
+            }
+        } catch (OutOfMemoryError e) {
+            // The next check catches up.
         }
     }
 
@@ -257,27 +278,26 @@ public final class NettyTransport implements Transport {
                             + ", cause=unknown host; give a name or address of this machine",
                     null);
         }
-        final ChannelFuture bound = new ServerBootstrap()
-                .group(loop)
-                .channelFactory(() -> epoll ? new EpollServerSocketChannel() : ListeningSockets.newNioChannel())
-                .option(ChannelOption.SO_REUSEADDR, true)
-                .option(ChannelOption.SO_BACKLOG, BACKLOG)
-                .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .handler(guards == null ? new ChannelInboundHandlerAdapter() : guards.acceptBackoff())
-                .childHandler(new ChannelInitializer<>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        final NettyConnection connection =
-                                register(channel, configure(channel), text(channel.remoteAddress(), "unknown"));
-                        channel.config().setWriteBufferWaterMark(waterMarks);
-                        onAccepted.accept(connection);
-                        if (guards != null || tls.acceptsTls()) {
-                            connection.detectProtocol();
-                        }
-                        channel.pipeline().addLast(connection.events());
+        final ListeningSocket listener = new ListeningSocket(
+                channel -> {
+                    final NettyConnection connection =
+                            register(channel, configure(channel), text(channel.remoteAddress(), "unknown"));
+                    channel.config().setWriteBufferWaterMark(waterMarks);
+                    onAccepted.accept(connection);
+                    if (guards != null || tls.acceptsTls()) {
+                        connection.detectProtocol();
                     }
-                })
-                .bind(address);
+                    channel.pipeline().addLast(connection.events());
+                },
+                cause -> report(ConnectionProblem.ACCEPT_FAILED, "cause=" + cause.getMessage()));
+        final ChannelFuture bound = listener.bind(
+                new ServerBootstrap()
+                        .group(loop)
+                        .channelFactory(() -> epoll ? new EpollServerSocketChannel() : ListeningSocket.newNioChannel())
+                        .option(ChannelOption.SO_REUSEADDR, true)
+                        .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                        .childOption(ChannelOption.SO_KEEPALIVE, true),
+                address);
         while (!bound.isDone()) {
             // Runs tasks only, so that no handler is called from here.
             loop.runNonBlockingTasks(0);
@@ -286,7 +306,7 @@ public final class NettyTransport implements Transport {
         if (cause != null) {
             throw new TransportException(bindFailure(host + ":" + port, cause), cause);
         }
-        listeners.add(bound.channel());
+        listeners.add(listener);
         return (InetSocketAddress) bound.channel().localAddress();
     }
 
@@ -544,10 +564,9 @@ public final class NettyTransport implements Transport {
     }
 
     private void release() {
-        for (Channel listener : listeners) {
-            final ChannelFuture unused = listener.close();
-        }
+        listeners.forEach(ListeningSocket::close);
         List.copyOf(connections).forEach(NettyConnection::close);
+        connections.forEach(NettyConnection::finishClose);
         try {
             while (!loop.isTerminated() && (!connections.isEmpty() || !deferred.isEmpty())) {
                 loop.runNow();

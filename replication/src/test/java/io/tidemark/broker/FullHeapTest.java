@@ -17,11 +17,13 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
@@ -48,7 +50,8 @@ class FullHeapTest {
     @MethodSource("collectors")
     void shouldServeAgainOrReportItsFailure(String collector) throws IOException, InterruptedException {
         Process host = start(collector);
-        try (BufferedReader output = host.inputReader()) {
+        BufferedReader output = host.inputReader();
+        try {
             List<String> addresses = List.of(lineWith(output, "ready ").split(" ", -1));
             RawHttp http = new RawHttp(socketAddress(addresses.get(1)));
             assertEquals(200, http.get("/health").status());
@@ -80,6 +83,12 @@ class FullHeapTest {
             host.getOutputStream().close();
             lineWith(output, "closed");
             host.waitFor();
+        } catch (RuntimeException | AssertionError e) {
+            printThreads(host);
+            // Unlike the process's own method, this keeps the unread output.
+            host.toHandle().destroyForcibly();
+            output.lines().forEach(System.out::println);
+            throw e;
         } finally {
             host.destroyForcibly();
         }
@@ -88,7 +97,7 @@ class FullHeapTest {
 
     private Process start(String collector) throws IOException {
         return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        tool("java"),
                         "--add-exports",
                         "java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Xmx48m",
@@ -101,6 +110,22 @@ class FullHeapTest {
                         directory.toString())
                 .redirectErrorStream(true)
                 .start();
+    }
+
+    private void printThreads(Process host) throws IOException, InterruptedException {
+        Path dump = directory.resolve("threads.txt");
+        Process jstack = new ProcessBuilder(tool("jstack"), Long.toString(host.pid()))
+                .redirectErrorStream(true)
+                .redirectOutput(dump.toFile())
+                .start();
+        if (!jstack.waitFor(20, TimeUnit.SECONDS)) {
+            jstack.destroyForcibly();
+        }
+        Files.copy(dump, System.out);
+    }
+
+    private static String tool(String name) {
+        return Path.of(System.getProperty("java.home"), "bin", name).toString();
     }
 
     private static String lineWith(BufferedReader output, String beginning) {

@@ -4,6 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
@@ -80,6 +84,44 @@ class InboundLimitsTest {
         write("GET / HTTP/1.1".getBytes(StandardCharsets.US_ASCII));
         until(() -> large.isClosed() && http.isClosed());
         assertEquals(List.of(ConnectionProblem.WRONG_PROTOCOL, ConnectionProblem.WRONG_PROTOCOL), problems);
+    }
+
+    @Test
+    void shouldAcceptAgainAfterResumingRanOutOfMemory() throws IOException {
+        Channel listener = channelOf(open()).parent();
+        listener.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void read(ChannelHandlerContext context) {
+                context.pipeline().remove(this);
+                throw new OutOfMemoryError("injected");
+            }
+        });
+        listener.pipeline().fireExceptionCaught(new IOException("Too many open files"));
+
+        assertFalse(open().isClosed());
+        assertEquals(List.of(ConnectionProblem.ACCEPT_FAILED, ConnectionProblem.ACCEPT_FAILED), problems);
+    }
+
+    @Test
+    void shouldRepeatACloseThatRanOutOfMemory() throws IOException {
+        Served client = open();
+        assertTrue(client.connection().admit(false));
+        channelOf(client).pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void close(ChannelHandlerContext context, ChannelPromise promise) {
+                context.pipeline().remove(this);
+                throw new OutOfMemoryError("injected");
+            }
+        });
+        client.connection().close();
+        assertTrue(client.connection().isOpen());
+
+        until(client::isClosed);
+        assertEquals(0, limits.clients().count());
+    }
+
+    private static Channel channelOf(Served client) {
+        return ((NettyConnection) client.connection()).channel();
     }
 
     @Test

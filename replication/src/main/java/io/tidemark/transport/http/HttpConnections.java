@@ -2,6 +2,7 @@ package io.tidemark.transport.http;
 
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -16,9 +17,30 @@ final class HttpConnections {
     /** Smaller replies fit in the socket buffer and are not accounted. */
     private static final int LARGE_REPLY_BYTES = 32 * 1024;
 
+    /** In the order of opening. A connection stays here until its socket is closed, because a close can fail. */
+    private final Map<HttpExchange, Long> openedNs = new LinkedHashMap<>();
+
     private final Set<HttpExchange> idle = new LinkedHashSet<>();
     private final Set<HttpExchange> active = new LinkedHashSet<>();
     private final Map<HttpExchange, HttpReply> sending = new LinkedHashMap<>();
+
+    void opened(HttpExchange exchange) {
+        openedNs.put(exchange, System.nanoTime());
+        idle(exchange);
+    }
+
+    void closed(HttpExchange exchange) {
+        openedNs.remove(exchange);
+        remove(exchange);
+    }
+
+    void closeOpenedBefore(long timeNs) {
+        for (HttpExchange exchange : List.copyOf(openedNs.keySet())) {
+            if (openedNs.getOrDefault(exchange, timeNs) - timeNs < 0) {
+                exchange.close();
+            }
+        }
+    }
 
     /** Tracks a connection that is new, or has sent its reply and waits for the client to close. */
     void idle(HttpExchange exchange) {
@@ -53,7 +75,7 @@ final class HttpConnections {
         }
     }
 
-    void remove(HttpExchange exchange) {
+    private void remove(HttpExchange exchange) {
         idle.remove(exchange);
         active.remove(exchange);
         sending.remove(exchange);

@@ -23,12 +23,9 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
-import io.netty.util.concurrent.Future;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -62,13 +59,9 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         this.routes = routes;
     }
 
-    void start(Duration timeout) {
-        connections.idle(this);
-        Future<?> deadline = channel.eventLoop().schedule(this::close, timeout.toNanos(), TimeUnit.NANOSECONDS);
-        channel.closeFuture().addListener(closed -> {
-            deadline.cancel(false);
-            connections.remove(this);
-        });
+    void start() {
+        connections.opened(this);
+        channel.closeFuture().addListener(closed -> connections.closed(this));
         channel.pipeline()
                 .addLast(
                         new InputLimit(),
@@ -79,6 +72,18 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
 
     void close() {
         ChannelFuture unused = channel.close();
+        if (!channel.isOpen()) {
+            // The listener is missing if there was no memory for it.
+            connections.closed(this);
+        }
+    }
+
+    private void fail(Throwable failure) {
+        try {
+            onFailure.accept(failure);
+        } finally {
+            close();
+        }
     }
 
     @Override
@@ -100,7 +105,16 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
             send(HttpReply.error(405, "this server is read-only; use GET or HEAD"));
         } else {
             String path = new QueryStringDecoder(ORIGIN.matcher(request.uri()).replaceFirst("")).rawPath();
-            routes.apply(path).thenAcceptAsync(this::send, channel.eventLoop());
+            routes.apply(path).thenAcceptAsync(this::sendOrFail, channel.eventLoop());
+        }
+    }
+
+    /** The future would hide the failure, and leave the client waiting. */
+    private void sendOrFail(HttpReply reply) {
+        try {
+            send(reply);
+        } catch (RuntimeException | Error e) {
+            fail(e);
         }
     }
 
@@ -139,8 +153,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
                             if (failure == null) {
                                 sendChunk(chunk, () -> sendRest(body, reader));
                             } else {
-                                onFailure.accept(failure);
-                                close();
+                                fail(failure);
                             }
                         },
                         channel.eventLoop());
@@ -183,7 +196,11 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     @Override
     @SuppressWarnings("deprecation") // Deprecated for outbound handlers only.
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        close();
+        if (cause instanceof Error) {
+            fail(cause);
+        } else {
+            close();
+        }
     }
 
     /** The first six bytes of a native, Kafka, ZooKeeper or TLS client have a control character. */

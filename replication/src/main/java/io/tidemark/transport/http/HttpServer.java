@@ -2,15 +2,15 @@ package io.tidemark.transport.http;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
 import io.tidemark.log.thread.Runner;
-import io.tidemark.transport.ListeningSockets;
+import io.tidemark.transport.ListeningSocket;
 import io.tidemark.transport.TransportException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 /** Serves GET and HEAD on the thread that calls {@link #run}. The other methods are thread-safe. */
 public final class HttpServer {
     private static final int SEND_BUFFER_BYTES = 256 * 1024;
-    private static final long ACCEPT_BACKOFF_MS = 1_000;
-
     private static final long CYCLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final HttpAddress address;
@@ -38,6 +36,8 @@ public final class HttpServer {
     private final Consumer<Throwable> onFailure;
     private final HttpConnections connections = new HttpConnections();
     private final CompletableFuture<InetSocketAddress> bound = new CompletableFuture<>();
+    private final ListeningSocket listener = new ListeningSocket(this::setUp, failure -> {});
+    private long checkAtNs = System.nanoTime();
     private volatile @Nullable ManualIoEventLoop running;
     private volatile boolean isStopping;
 
@@ -47,7 +47,7 @@ public final class HttpServer {
      * @param timeout the lifetime of a connection, which serves one request
      * @param routes maps a path to its reply, without blocking
      * @param renderer renders the chunks of long replies, so that they do not delay other requests
-     * @param onFailure called if a chunk cannot be rendered, which closes its connection
+     * @param onFailure called if a reply cannot be completed, which closes its connection
      */
     public HttpServer(
             HttpAddress address,
@@ -99,6 +99,7 @@ public final class HttpServer {
                 // An interrupt from the host would make every select return at once.
                 Thread.interrupted();
                 loop.run(CYCLE_NS);
+                checkIfDue();
             };
             bind(loop);
             while (!isStopping && !bound.isCompletedExceptionally()) {
@@ -112,27 +113,34 @@ public final class HttpServer {
         }
     }
 
+    /** Not a timer of Netty's, which a lack of memory would cancel. */
+    private void checkIfDue() {
+        long nowNs = System.nanoTime();
+        if (nowNs - checkAtNs >= 0) {
+            checkAtNs = nowNs + CYCLE_NS;
+            listener.recover();
+            connections.closeOpenedBefore(nowNs - timeout.toNanos());
+        }
+    }
+
+    private void setUp(Channel accepted) {
+        new HttpExchange((SocketChannel) accepted, connections, routes, renderer, onFailure).start();
+    }
+
     private void bind(ManualIoEventLoop loop) {
         InetSocketAddress local = new InetSocketAddress(address.host(), address.port());
         if (local.isUnresolved()) {
             bound.completeExceptionally(new UnknownHostException(address.host()));
             return;
         }
-        ChannelFuture result = new ServerBootstrap()
+        ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loop)
-                .channelFactory(ListeningSockets::newNioChannel)
-                .handler(ListeningSockets.backoff(ACCEPT_BACKOFF_MS, failure -> {}))
+                .channelFactory(ListeningSocket::newNioChannel)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false, true))
                 .childOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
-                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-                .childHandler(new ChannelInitializer<SocketChannel>() {
-                    @Override
-                    protected void initChannel(SocketChannel channel) {
-                        new HttpExchange(channel, connections, routes, renderer, onFailure).start(timeout);
-                    }
-                })
-                .bind(local);
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        ChannelFuture result = listener.bind(bootstrap, local);
         while (!result.isDone()) {
             loop.runNow();
         }

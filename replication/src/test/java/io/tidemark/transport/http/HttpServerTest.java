@@ -64,6 +64,9 @@ class HttpServerTest {
                     () -> IntStream.range(0, LINES).mapToObj(i -> renderLine()).iterator();
             return CompletableFuture.completedStage(HttpReply.of(200, "text/plain", lines, 0));
         }
+        if (path.equals("/error")) {
+            throw new NoClassDefFoundError("injected");
+        }
         if (path.equals("/late")) {
             lateRequests.release();
             return late;
@@ -99,6 +102,13 @@ class HttpServerTest {
         assertTrue(failed.body().length() < LINES * LINE.length());
         assertEquals("injected", failures.get(0).getCause().getMessage());
         assertEquals(LINE.repeat(LINES), http.get("/lines").body());
+    }
+
+    @Test
+    void shouldReportAnErrorThatClosesAConnection() throws IOException {
+        assertEquals(-1, open(RawHttp.request("/error")).getInputStream().read());
+        assertEquals("injected", failures.get(0).getMessage());
+        assertEquals(200, http.get("/").status());
     }
 
     private Socket open(String text) throws IOException {
