@@ -10,16 +10,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which principals are brokers, and which are subject to the authorizer. Thread-safe. */
 public final class AccessControl {
     private final @Nullable Authorizer authorizer;
-    private final Set<String> superUsers;
-    private final Set<String> brokers;
+    private final List<PrincipalEntry> superUsers;
+    private final List<PrincipalEntry> brokers;
     private final boolean checksBrokers;
     private final DenialLog log = new DenialLog(SystemNanoClock.INSTANCE);
 
@@ -34,13 +32,15 @@ public final class AccessControl {
                 .or(() -> config.rulesFile().map(RulesFileAuthorizer::new))
                 .or(() -> config.authorizerClassName().map(AccessControl::instantiate))
                 .orElse(null);
-        superUsers = names(config.superUsers());
+        superUsers = parse(config.superUsers());
         brokers = config.brokerUsers().isEmpty()
                 ? config.username()
                         .filter(user -> config.protocol().usesSasl())
-                        .map(user -> keys(Stream.of(user)))
-                        .orElseGet(() -> keys(ownSubjects.stream()))
-                : names(config.brokerUsers());
+                        .map(user -> List.of(PrincipalEntry.ofCaller(user)))
+                        .orElseGet(() -> ownSubjects.stream()
+                                .map(PrincipalEntry::ofCaller)
+                                .toList())
+                : parse(config.brokerUsers());
         checksBrokers = authorizer != null || !config.brokerUsers().isEmpty() || peersAuthenticate(config);
     }
 
@@ -67,12 +67,18 @@ public final class AccessControl {
         return !config.allowAnonymous() || (config.clientAuth() != ClientAuth.NONE && !config.allowPlaintext());
     }
 
-    private static Set<String> names(List<String> principals) {
-        return keys(principals.stream().map(PrincipalNames::normalize));
+    private static List<PrincipalEntry> parse(List<String> principals) {
+        return principals.stream().map(PrincipalNames::parse).toList();
     }
 
-    private static Set<String> keys(Stream<String> names) {
-        return names.map(PrincipalNames::key).collect(Collectors.toUnmodifiableSet());
+    private static boolean isListed(Principal principal, List<PrincipalEntry> entries) {
+        String key = PrincipalNames.key(principal.name());
+        for (int i = 0; i < entries.size(); i++) {
+            if (entries.get(i).matches(principal.name(), key)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static Authorizer instantiate(String className) {
@@ -95,14 +101,13 @@ public final class AccessControl {
 
     /** Returns the checks for a connection, or null if the principal has all the rights of clients. */
     public @Nullable Caller caller(Principal principal, String peer) {
-        String key = PrincipalNames.key(principal.name());
-        return authorizer == null || superUsers.contains(key) || brokers.contains(key)
+        return authorizer == null || isListed(principal, superUsers) || isListed(principal, brokers)
                 ? null
                 : new Caller(principal, peer, authorizer, log);
     }
 
     public boolean mayActAsBroker(Principal principal) {
-        return !checksBrokers || brokers.contains(PrincipalNames.key(principal.name()));
+        return !checksBrokers || isListed(principal, brokers);
     }
 
     /** Logs that a principal claimed the role of a broker, and returns the text for the reply. */

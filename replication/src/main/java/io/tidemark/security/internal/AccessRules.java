@@ -34,9 +34,18 @@ final class AccessRules implements Authorizer {
     private static final Pattern LIST_OR_QUOTED = Pattern.compile("[^=]*,.*|.*(?<!\\\\);.*|['\u2018\u201C\u201E].*");
 
     /** The rules of one principal. */
-    private record Grants(Map<String, List<AccessRule>> byName, List<AccessRule> prefixes) {}
+    private record Grants(Map<String, List<AccessRule>> byName, List<AccessRule> prefixes) {
+        Grants() {
+            this(new HashMap<>(), new ArrayList<>());
+        }
 
-    private final Map<String, Grants> byPrincipal = new HashMap<>();
+        void add(AccessRule rule) {
+            (rule.isPrefix() ? prefixes : byName.computeIfAbsent(rule.name(), name -> new ArrayList<>())).add(rule);
+        }
+    }
+
+    private final Map<String, Grants> byKey = new HashMap<>();
+    private final Map<String, Grants> byExactName = new HashMap<>();
     private final List<AccessRule> inOrder = new ArrayList<>();
     private final Map<String, String> keys = new ConcurrentHashMap<>();
 
@@ -44,11 +53,13 @@ final class AccessRules implements Authorizer {
     AccessRules(String text) {
         // Concatenated files have a byte order mark at the start of each part.
         List<String> lines = text.replace("\uFEFF", "").lines().toList();
+        // A principal with many rules causes at most one warning.
+        Map<String, PrincipalEntry> principals = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
             try {
                 List<String> fields = split(lines.get(i).strip());
                 if (!fields.isEmpty()) {
-                    add(fields);
+                    add(fields, principals);
                 }
             } catch (IllegalArgumentException invalid) {
                 throw new IllegalArgumentException(
@@ -72,10 +83,11 @@ final class AccessRules implements Authorizer {
         return fields;
     }
 
-    private void add(List<String> fields) {
+    private void add(List<String> fields, Map<String, PrincipalEntry> principals) {
         require(fields.size() == 3 || fields.size() == 4, "wrong number of fields; " + SYNTAX);
         require(fields.stream().noneMatch(field -> field.contains("\uFFFD")), "the line is not UTF-8");
-        String principal = PrincipalNames.normalize(fields.get(0));
+        PrincipalEntry entry = principals.computeIfAbsent(fields.get(0), PrincipalNames::parse);
+        String principal = entry.name();
         require(!principal.isEmpty(), "the principal is empty");
         require(
                 principal.equals(WILDCARD) || !principal.endsWith(WILDCARD),
@@ -92,12 +104,16 @@ final class AccessRules implements Authorizer {
         require(
                 type != ResourceType.TOPIC || TopicPartition.isValidTopic(isPrefix ? name + "x" : name),
                 "invalid topic name: name=" + pattern + "; use one name per line");
-        Grants grants = byPrincipal.computeIfAbsent(
-                PrincipalNames.key(principal), key -> new Grants(new HashMap<>(), new ArrayList<>()));
-        List<AccessRule> rules =
-                isPrefix ? grants.prefixes() : grants.byName().computeIfAbsent(name, key -> new ArrayList<>());
-        AccessRule rule = new AccessRule(principal, rights, type, name, isPrefix);
-        rules.add(rule);
+        if (entry.key() != null) {
+            add(byKey, entry.key(), new AccessRule(principal, rights, type, name, isPrefix));
+        }
+        if (entry.exactName() != null) {
+            add(byExactName, entry.exactName(), new AccessRule(entry.exactName(), rights, type, name, isPrefix));
+        }
+    }
+
+    private void add(Map<String, Grants> index, String principal, AccessRule rule) {
+        index.computeIfAbsent(principal, absent -> new Grants()).add(rule);
         inOrder.add(rule);
     }
 
@@ -133,8 +149,9 @@ final class AccessRules implements Authorizer {
 
     @Override
     public boolean allows(Principal principal, Right right, ResourceType type, String name) {
-        return grants(byPrincipal.get(key(principal.name())), right, type, name)
-                || (!principal.isAnonymous() && grants(byPrincipal.get(WILDCARD), right, type, name));
+        return grants(byKey.get(key(principal.name())), right, type, name)
+                || grants(byExactName.get(principal.name()), right, type, name)
+                || (!principal.isAnonymous() && grants(byKey.get(WILDCARD), right, type, name));
     }
 
     private String key(String name) {

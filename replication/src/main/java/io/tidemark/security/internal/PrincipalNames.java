@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,6 +30,7 @@ final class PrincipalNames {
     private static final String COMMAND = "'openssl x509 -noout -subject -nameopt RFC2253'";
     private static final Pattern QUOTED = Pattern.compile("[\"'\u2018\u201C\u201E].*");
     private static final Pattern OPENSSL_SUBJECT = Pattern.compile("(?i)(/[\\w.]+\\s*=|subject\\s*=|subject:\\s).*");
+    private static final Pattern NEVER_A_NAME = Pattern.compile("(/\\w+|subject)\\s*=.*");
     private static final Pattern HAS_ATTRIBUTE = Pattern.compile("(^|[,+]\\s*)(CN|OU?|C|L|ST|DC|UID)\\s*=");
     private static final Pattern ROOT_FIRST = Pattern.compile("(C|O|DC)=.*, CN=.*");
     private static final Pattern SUBJECT = Pattern.compile("([A-Z]+|[0-9.]+)=");
@@ -91,11 +93,14 @@ final class PrincipalNames {
     private PrincipalNames() {}
 
     /**
-     * Removes Kafka's prefix, and gives a certificate subject such as {@code CN=a, O=b} its RFC 2253 form.
+     * Reads an entry of a rules file, {@code super.users} or {@code broker.users}. Kafka's prefix is optional.
+     *
+     * <p>A subject is compared by its {@link #key}. An entry that is doubtful as a subject causes a warning, and
+     * matches only the JDK's reading of it. An entry that the JDK cannot read also matches the user of that name.
      *
      * @throws IllegalArgumentException for a common way of writing a principal that would match no caller
      */
-    static String normalize(String text) {
+    static PrincipalEntry parse(String text) {
         String name = text.startsWith(KAFKA_PREFIX) ? text.substring(KAFKA_PREFIX.length()) : text;
         if (QUOTED.matcher(name).matches()) {
             throw invalid(
@@ -103,6 +108,23 @@ final class PrincipalNames {
                     name,
                     "use straight double quotes in a rules file, and none in a property");
         }
+        Optional<String> jdkSubject = jdkSubject(name);
+        try {
+            String normalized = normalize(name);
+            boolean isAlsoUser = jdkSubject.isEmpty() && !normalized.equals(name);
+            return new PrincipalEntry(key(normalized), normalized, isAlsoUser ? name : null);
+        } catch (IllegalArgumentException doubtful) {
+            if (NEVER_A_NAME.matcher(name).matches()) {
+                throw doubtful;
+            }
+            String exact = jdkSubject.orElse(name);
+            LOG.warn("{}. As written, it matches only this name: {}", doubtful.getMessage(), LogText.escape(exact));
+            return new PrincipalEntry(null, exact, exact);
+        }
+    }
+
+    /** Gives a subject such as {@code CN=a, O=b} its RFC 2253 form, and throws if the subject is doubtful. */
+    private static String normalize(String name) {
         if (OPENSSL_SUBJECT.matcher(name).matches()) {
             throw invalid(
                     "a subject is in OpenSSL's format",
@@ -144,7 +166,7 @@ final class PrincipalNames {
                     .map(part -> part.strip().replaceFirst(" = ", "="))
                     .collect(Collectors.joining(","));
             throw invalid(
-                    "a subject is in OpenSSL's default format, which has the parts in reverse order",
+                    "a subject looks like OpenSSL's default format, which has the parts in reverse order",
                     name,
                     "if OpenSSL printed it, write " + LogText.escape(reversed)
                             + "; otherwise remove the spaces around =");
@@ -168,7 +190,9 @@ final class PrincipalNames {
      * print: the string type of a value, and the order within a multi-valued part.
      */
     static String key(String name) {
-        if (isOwnKey(name) || !SUBJECT.matcher(name).lookingAt() || !isSubject(name)) {
+        if (isOwnKey(name)
+                || !SUBJECT.matcher(name).lookingAt()
+                || jdkSubject(name).isEmpty()) {
             return name;
         }
         return split(RDN, name).stream()
@@ -179,11 +203,11 @@ final class PrincipalNames {
                 .collect(Collectors.joining(","));
     }
 
-    private static boolean isSubject(String name) {
+    private static Optional<String> jdkSubject(String name) {
         try {
-            return !new X500Principal(name).getName().isEmpty();
+            return Optional.of(new X500Principal(name).getName());
         } catch (IllegalArgumentException userName) {
-            return false;
+            return Optional.empty();
         }
     }
 
