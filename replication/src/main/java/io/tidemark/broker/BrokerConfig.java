@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * @param values an opaque holder, so that settings can be added without changing a constructor
  */
 public record BrokerConfig(BrokerConfig.Values values) {
+    /** The {@linkplain Builder#replicaSelectorClass replica selector} that sends Kafka consumers to their own rack. */
+    public static final String RACK_AWARE_REPLICA_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
     /** Kafka 0.8's default for {@link #replicaLagMaxRecords}. Here, a larger burst alone does not shrink the ISR. */
     public static final long KAFKA_08_LAG_RECORDS = 4000;
 
@@ -228,6 +231,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
     /** Returns the broker's rack or failure zone. */
     public String rack() {
         return BrokerSetting.RACK.get(values.byName);
+    }
+
+    /** Returns {@link #RACK_AWARE_REPLICA_SELECTOR}, or an empty string if Kafka consumers read from leaders. */
+    public String replicaSelectorClass() {
+        return BrokerSetting.REPLICA_SELECTOR_CLASS.get(values.byName);
     }
 
     /** Returns the address of the HTTP server, or an empty string if it is off. */
@@ -606,6 +614,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder rack(String value) {
             return set(BrokerSetting.RACK, value);
+        }
+
+        /**
+         * With {@link #RACK_AWARE_REPLICA_SELECTOR}, sends Kafka consumers that have {@code client.rack} to a follower
+         * in that rack. No class is loaded. Default empty, for reads from leaders. Key: {@code replica.selector.class}.
+         */
+        public Builder replicaSelectorClass(String value) {
+            return set(BrokerSetting.REPLICA_SELECTOR_CLASS, value);
         }
 
         /**

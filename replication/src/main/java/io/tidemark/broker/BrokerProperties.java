@@ -70,6 +70,12 @@ final class BrokerProperties {
             given.warn("a comment or quotes are part of the rack's name: " + rack.source() + "=" + rack.text()
                     + "; put a comment on a line of its own, and use no quotes");
         }
+        Value selector = values.get(BrokerSetting.REPLICA_SELECTOR_CLASS.key());
+        if (selector != null && !BrokerSetting.isReplicaSelector(selector.text())) {
+            values.remove(BrokerSetting.REPLICA_SELECTOR_CLASS.key());
+            given.warn("ignoring an unsupported replica.selector.class: class=" + selector.text()
+                    + "; Kafka clients read from leaders unless it is " + BrokerConfig.RACK_AWARE_REPLICA_SELECTOR);
+        }
         values.forEach((key, value) -> set(builder, key, value, given));
         given.problems().throwIfAny();
         KafkaListeners.defaultAdvertisedHost(values).ifPresent(builder::advertisedHost);

@@ -71,6 +71,12 @@ record BrokerSetting<T>(
     static final BrokerSetting<Integer> LANES =
             integer("lanes", "lanes", SystemDependencies.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
     static final BrokerSetting<String> RACK = text("rack", "rack", "");
+    static final BrokerSetting<String> REPLICA_SELECTOR_CLASS =
+            of("replicaSelectorClass", "replica.selector.class", "", text -> text, (value, problems) -> {
+                if (!isReplicaSelector(value)) {
+                    problems.add("replicaSelectorClass must be empty or " + BrokerConfig.RACK_AWARE_REPLICA_SELECTOR);
+                }
+            });
     static final BrokerSetting<String> HTTP_LISTEN =
             of("httpListen", "http.listen", "", text -> text, (value, problems) -> problems.checkHttpListen(value));
     static final BrokerSetting<Long> MEMORY_BYTES =
@@ -173,6 +179,10 @@ record BrokerSetting<T>(
 
     static List<BrokerSetting<?>> all() {
         return Collections.unmodifiableList(ALL);
+    }
+
+    static boolean isReplicaSelector(String className) {
+        return className.isEmpty() || className.equals(BrokerConfig.RACK_AWARE_REPLICA_SELECTOR);
     }
 
     @SuppressWarnings("unchecked") // The builder stores only a T under this name.

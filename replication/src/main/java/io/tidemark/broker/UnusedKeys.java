@@ -26,7 +26,7 @@ final class UnusedKeys {
             max.incremental.fetch.session.cache.slots max.request.partition.size.limit metadata.* metric.reporters
             metrics.* num.io.threads num.network.threads num.replica.* offset.metadata.max.bytes offsets.commit.*
             offsets.load.buffer.size offsets.retention.check.interval.ms offsets.topic.* process.roles producer.id.*
-            queued.max.requests quota.window.* replica.fetch.* replica.selector.class replica.socket.*
+            queued.max.requests quota.window.* replica.fetch.* replica.socket.*
             replication.quota.* request.timeout.ms reserved.broker.max.id share.*
             socket.connection.setup.timeout.max.ms socket.listen.backlog.size socket.receive.buffer.bytes
             socket.request.max.bytes socket.send.buffer.bytes telemetry.max.bytes transaction.* transactional.*

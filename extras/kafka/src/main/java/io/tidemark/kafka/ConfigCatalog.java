@@ -117,6 +117,7 @@ final class ConfigCatalog {
         broker("broker.id", TopicKey.Type.INT, config.brokerId());
         broker("node.id", TopicKey.Type.INT, config.brokerId());
         broker("broker.rack", TopicKey.Type.STRING, config.rack());
+        broker("replica.selector.class", TopicKey.Type.STRING, config.replicaSelectorClass());
         broker("num.partitions", TopicKey.Type.INT, config.defaultPartitions());
         broker("default.replication.factor", TopicKey.Type.INT, config.defaultReplicationFactor());
         broker("auto.create.topics.enable", TopicKey.Type.BOOLEAN, config.autoCreateTopics());

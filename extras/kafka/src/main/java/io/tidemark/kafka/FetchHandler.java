@@ -18,7 +18,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * Serves every Fetch as a consumer's, whatever its replica id: it needs READ and ends at the high watermark. Session id
  * 0 in the reply declines fetch sessions.
  *
- * <p>A follower serves only consumers in its own rack, and a leader sends those of other racks to {@link ReadReplicas}.
+ * <p>A follower serves only consumers in its own rack, whatever its replica selector, because a leader with other
+ * settings may have sent them. A leader with a selector sends those of other racks to {@link ReadReplicas}.
  *
  * <p>If the reply budget has no room for a Fetch to wait, it returns at once, and an empty reply has a throttle time.
  */
@@ -28,6 +29,12 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
 
     private static final int THROTTLE_MS = 100;
     private static final int FIRST_WITH_TOPIC_IDS = 13;
+
+    /**
+     * Version 11 can name a follower too, but some of its clients, such as librdkafka 2.0, stay with one that has
+     * stopped. Their names do not identify them, because each language binding sends its own.
+     */
+    private static final int FIRST_REDIRECTED = 12;
 
     private final BrokerView broker;
 
@@ -87,7 +94,9 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
                 }
             }
         }
-        if (!rack.isEmpty() && !isInRack) {
+        boolean mayRedirect = call.version() >= FIRST_REDIRECTED
+                && !broker.config().replicaSelectorClass().isEmpty();
+        if (mayRedirect && !rack.isEmpty() && !isInRack) {
             partitions.values().forEach(partition -> redirect(partition, rack, state));
         }
         int waitMs = hasError || partitions.isEmpty() ? 0 : request.maxWaitMs();

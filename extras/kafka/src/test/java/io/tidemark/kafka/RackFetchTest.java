@@ -16,6 +16,7 @@ import static io.tidemark.kafka.RecordRequests.values;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.NewTopic;
 import io.tidemark.metrics.Metric;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
@@ -34,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Broker N is in rack "rN". Broker 2 leads first. */
+/** Broker N is in rack "rN". Broker 2 leads first, and broker 3 has no replica selector. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RackFetchTest {
     private static KafkaFixture cluster;
@@ -44,7 +46,11 @@ class RackFetchTest {
     @BeforeAll
     static void start(@TempDir Path root) {
         AtomicInteger id = new AtomicInteger();
-        cluster = KafkaFixture.start(root, 3, config -> config.rack("r" + id.incrementAndGet()));
+        cluster = KafkaFixture.start(
+                root,
+                3,
+                config -> config.rack("r" + id.incrementAndGet())
+                        .replicaSelectorClass(id.get() == 3 ? "" : BrokerConfig.RACK_AWARE_REPLICA_SELECTOR));
     }
 
     @AfterAll
@@ -85,6 +91,25 @@ class RackFetchTest {
             assertError(
                     Errors.OFFSET_OUT_OF_RANGE,
                     read(leader, "redirect", 3, "r3").errorCode());
+        }
+    }
+
+    @Test
+    void aLeaderServesClientsThatMightNotReturn() {
+        create("old");
+        try (KafkaSocket leader = cluster.connect(2)) {
+            var reply = leader.call(fetch("old", 0).setRackId("r3"), 11, FetchResponseData.class);
+            assertEquals(
+                    List.of("a", "b"), values(RecordRequests.partitions(reply).get(0)));
+        }
+    }
+
+    @Test
+    void aLeaderWithoutASelectorServesEveryRack() {
+        createTopic(cluster, NewTopic.builder("plain").assignment(List.of(List.of(3, 1, 2))));
+        try (KafkaSocket leader = cluster.connect(3)) {
+            assertEquals(0, send(leader, produce("plain", batch("a"))).baseOffset());
+            assertEquals(List.of("a"), values(read(leader, "plain", 0, "r1")));
         }
     }
 
