@@ -2,12 +2,18 @@ package io.tidemark.spring;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.security.SecurityConfig;
 import io.tidemark.text.Spelling;
 import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,12 +32,44 @@ final class PropertyNames {
         String property() {
             return (target == Target.CLIENT ? "tidemark.client." : "tidemark.") + name.replace('.', '-');
         }
+
+        boolean isSecurity() {
+            return SecurityConfig.KEYS.contains(name)
+                    || CoordinationSecurity.SETTINGS.stream()
+                            .anyMatch(setting -> name.equals("coordination." + setting));
+        }
+
+        /**
+         * Returns the names by which to ask a source that does not list this key. A lookup may be a remote call, so
+         * only security keys are tried with every mixture of dots and dashes.
+         */
+        List<String> spellings() {
+            String prefix = new ConfigKey(target, "").property();
+            Set<String> names = new LinkedHashSet<>(List.of(property(), prefix + name));
+            if (isSecurity()) {
+                mix(prefix, name, names);
+            }
+            return List.copyOf(names);
+        }
+
+        private static void mix(String start, String rest, Set<String> names) {
+            int dot = rest.indexOf('.');
+            if (dot < 0) {
+                names.add(start + rest);
+                return;
+            }
+            mix(start + rest.substring(0, dot) + '.', rest.substring(dot + 1), names);
+            mix(start + rest.substring(0, dot) + '-', rest.substring(dot + 1), names);
+        }
     }
 
     static final ConfigKey ENABLED = new ConfigKey(Target.STARTER, "enabled");
     static final ConfigKey BROKER_ENABLED = new ConfigKey(Target.STARTER, "broker.enabled");
     static final ConfigKey BOOTSTRAP_SERVERS = new ConfigKey(Target.CLIENT, "bootstrap.servers");
 
+    static final String PREFIX = "tidemark";
+
+    private static final Pattern IGNORED = Pattern.compile("[^a-z0-9]+");
     private static final int TYPO_EDITS_MAX = 2;
 
     /** Shorter keys are within two edits of unrelated words, as {@code host} is of {@code home}. */
@@ -58,14 +96,23 @@ final class PropertyNames {
         return Optional.ofNullable(KEYS.get(letters(property)));
     }
 
+    /** Returns whether a name with another prefix ends with a security property. */
+    static boolean endsWithSecurityKey(String name) {
+        String letters = letters(name);
+        int start = letters.lastIndexOf(PREFIX);
+        return start >= 0
+                && find(letters.substring(start)).filter(ConfigKey::isSecurity).isPresent();
+    }
+
     /** Returns the key that an unknown property probably misspells. */
     static Optional<ConfigKey> nearest(String property) {
         return Spelling.nearest(letters(property), KEYS.keySet(), TYPO_EDITS_MAX)
-                .filter(name -> name.length() >= TYPO_LENGTH_MIN)
+                .filter(name -> name.length() - PREFIX.length() >= TYPO_LENGTH_MIN)
                 .map(KEYS::get);
     }
 
-    private static String letters(String property) {
-        return property.substring("tidemark".length()).toLowerCase(Locale.ROOT).replaceAll("[._\\[\\]-]", "");
+    /** Like Spring's binder, ignores everything but letters and digits. */
+    static String letters(String property) {
+        return IGNORED.matcher(property.toLowerCase(Locale.ROOT)).replaceAll("");
     }
 }

@@ -6,7 +6,13 @@ import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.spring.PropertyNames.Target;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryInitializer;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -20,7 +26,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MutablePropertySources;
+import org.springframework.core.env.PropertySources;
 
 /**
  * Creates a {@link Broker} and a {@link Client} from the {@code tidemark.*} properties.
@@ -32,12 +41,47 @@ import org.springframework.core.env.ConfigurableEnvironment;
 @AutoConfiguration
 @Conditional(Conditions.Enabled.class)
 public final class TidemarkAutoConfiguration {
+    private static final Logger LOG = LoggerFactory.getLogger(TidemarkAutoConfiguration.class);
+
     TidemarkAutoConfiguration() {}
 
     @Bean
     @Lazy(false)
-    TidemarkProperties tidemarkProperties(ConfigurableEnvironment environment) {
-        return new TidemarkProperties(environment).checked();
+    TidemarkProperties tidemarkProperties(ConfigurableEnvironment environment, ListableBeanFactory beans) {
+        TidemarkProperties properties = new TidemarkProperties(environment, placeholderSources(beans)).checked();
+        List<String> unused = unusedSecurity(properties, beans);
+        if (!unused.isEmpty()) {
+            LOG.warn(
+                    "the starter does not apply these security settings, because the broker is disabled or a bean"
+                            + " of the application replaces its configuration: keys={}",
+                    unused);
+        }
+        return properties;
+    }
+
+    /** Returns the security properties from which no bean of the starter is configured. */
+    static List<String> unusedSecurity(TidemarkProperties properties, ListableBeanFactory beans) {
+        List<String> unused = new ArrayList<>();
+        if (!beans.containsBeanDefinition("tidemarkBrokerConfig")) {
+            unused.addAll(properties.securityProperties(Target.BROKER));
+        }
+        String[] configs = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ClientConfig.class, true, false);
+        if (!beans.containsBeanDefinition("tidemarkClient") || configs.length > 0) {
+            unused.addAll(properties.securityProperties(Target.CLIENT));
+        }
+        return unused;
+    }
+
+    /** If an application has exactly one placeholder configurer, Spring binds properties from its sources. */
+    private static PropertySources placeholderSources(ListableBeanFactory beans) {
+        var configurers = beans.getBeansOfType(PropertySourcesPlaceholderConfigurer.class, false, false);
+        try {
+            return configurers.size() == 1
+                    ? configurers.values().iterator().next().getAppliedPropertySources()
+                    : new MutablePropertySources();
+        } catch (IllegalStateException notAppliedYet) {
+            return new MutablePropertySources();
+        }
     }
 
     @Bean
@@ -123,7 +167,8 @@ public final class TidemarkAutoConfiguration {
 
     private static InvalidPropertiesException builtOtherwise(String preposition) {
         return new InvalidPropertiesException("the beans were chosen " + preposition
-                + " a broker, as in an ahead-of-time build, and the properties differ;"
+                + " a broker, as in an ahead-of-time build or with a placeholder configurer's files,"
+                + " and the properties differ;"
                 + " set tidemark.broker-enabled to the same value when building and running");
     }
 
