@@ -22,11 +22,17 @@ final class ReleaseRecorder {
 
     private ReleaseRecorder() {}
 
-    /** Takes the output directory. The child processes get a second argument, the name of their sample. */
+    /**
+     * Takes the output directory. Child processes get a second argument, the name of their sample. With
+     * {@code configurations} or {@code access}, only that file is added.
+     */
     public static void main(String[] args) throws Exception {
         Path output = Path.of(args[0]);
         if (args.length > 1) {
             switch (args[1]) {
+                case "configurations" ->
+                    Files.writeString(output.resolve("configurations.txt"), SampleConfigurations.record());
+                case "access" -> recordAccess(output);
                 case "embedded" -> runEnsemble(output);
                 case "settings" -> {
                     SampleSettings.write(output);
@@ -50,6 +56,16 @@ final class ReleaseRecorder {
         Path standalone = Files.createDirectory(scratch.resolve("standalone"));
         SampleStandalone.write(standalone);
         zip(standalone, output.resolve("standalone.zip"));
+        runChild(output, "configurations");
+        recordAccess(output);
+        Directories.delete(scratch);
+    }
+
+    private static void recordAccess(Path output) throws IOException {
+        Path scratch = Files.createTempDirectory("tidemark-access");
+        Path files = Files.createDirectory(scratch.resolve("files"));
+        SampleAccess.write(files, scratch);
+        zip(files, output.resolve("access.zip"));
         Directories.delete(scratch);
     }
 

@@ -1,6 +1,9 @@
 package io.tidemark.tools.compat;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -64,5 +67,19 @@ class ReleasedApiTest {
                 assertNotEquals(config, BrokerConfig.from(others), "the key has no effect: key=" + key);
             }
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldReadTheSameValuesFromEveryFile(ReleasedFiles release) throws IOException {
+        List<String> samples = SampleConfigurations.split(String.join("\n", release.lines("configurations.txt")));
+        assertAll(samples.stream().map(sample -> () -> {
+            List<String> changed = new ArrayList<>(sample.lines()
+                    .filter(line -> line.startsWith(SampleConfigurations.VALUE))
+                    .toList());
+            assertFalse(changed.isEmpty(), sample);
+            changed.removeAll(assertDoesNotThrow(() -> SampleConfigurations.values(sample), sample));
+            assertEquals(List.of(), changed, () -> "these values differ from the release's: " + sample);
+        }));
     }
 }

@@ -11,7 +11,9 @@ import io.tidemark.metadata.MetadataJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -122,6 +124,27 @@ class ReleasedDataTest {
     void shouldAcceptEveryUserOfACredentialsFile(ReleasedFiles release) throws IOException {
         release.extract("standalone", directory);
         assertEquals(List.of("billing", "zo\u00eb"), SampleStandalone.logIn(directory));
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+    void shouldAllowWhatTheReleaseAllowedAndNothingThatNoneDid(ReleasedFiles release, @TempDir Path scratch)
+            throws IOException {
+        release.extract("access", directory);
+        Set<String> allowed = SampleAccess.allowed(directory, scratch);
+
+        assertEquals(
+                List.of(),
+                expected("allowed.txt").stream()
+                        .filter(line -> !allowed.contains(line))
+                        .toList(),
+                "now denied");
+        for (ReleasedFiles any : EnumSet.complementOf(EnumSet.of(ReleasedFiles.FIRST))) {
+            Path files = Files.createDirectory(scratch.resolve(any.name()));
+            any.extract("access", files);
+            Files.readAllLines(files.resolve("allowed.txt")).forEach(allowed::remove);
+        }
+        assertEquals(Set.of(), allowed, "allowed by no release");
     }
 
     @ParameterizedTest

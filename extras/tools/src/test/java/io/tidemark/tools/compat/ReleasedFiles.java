@@ -27,6 +27,11 @@ enum ReleasedFiles {
         extract(path(name + ".zip"), target);
     }
 
+    /** Returns an input of the recorder. */
+    static Path sample(String name) {
+        return Path.of("src/test/resources/released/samples", name);
+    }
+
     private Path path(String name) {
         return Path.of("src/test/resources/released", commit, name);
     }
