@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** Three broker processes that advertise the ports of their proxies, and their coordination service. */
 final class SoakCluster {
@@ -30,7 +30,7 @@ final class SoakCluster {
 
     private final Launcher launcher;
     private final SoakService service;
-    private final List<Supplier<Server>> factories = new ArrayList<>();
+    private final List<Function<Launcher, Server>> factories = new ArrayList<>();
     private final Map<Integer, Server> brokers = new ConcurrentHashMap<>();
     private final List<String> addresses = new ArrayList<>();
 
@@ -49,9 +49,9 @@ final class SoakCluster {
                     "--set=broker.silence.max.ms=" + silenceMaxMs,
                     "--set=start.timeout.ms=" + Server.TIMEOUT.toMillis());
             int broker = id;
-            factories.add(() -> {
+            factories.add(with -> {
                 Server server =
-                        launcher.broker(broker, dataDirectory(broker), service.configuredUri(broker), port, command);
+                        with.broker(broker, dataDirectory(broker), service.configuredUri(broker), port, command);
                 server.setProxies(List.of(proxy));
                 return server;
             });
@@ -77,7 +77,12 @@ final class SoakCluster {
 
     /** Starts a process with the URI that applies now. */
     void start(int id) {
-        Server server = factories.get(id - 1).get();
+        start(id, launcher);
+    }
+
+    /** Takes a launcher for the same directory, which may run another release. */
+    void start(int id, Launcher with) {
+        Server server = factories.get(id - 1).apply(with);
         server.start();
         brokers.put(id, server);
     }
@@ -117,8 +122,12 @@ final class SoakCluster {
         return launcher.home(Launcher.brokerName(id)).resolve("data");
     }
 
+    String addresses() {
+        return String.join(",", addresses);
+    }
+
     Client connect() {
-        return Client.connect(String.join(",", addresses));
+        return Client.connect(addresses());
     }
 
     ResourceUsage usage(int id) {

@@ -50,7 +50,7 @@ public final class ChildProcess {
         }
     }
 
-    /** A JVM with this process's class path. Standard output and standard error are appended to {@code output}. */
+    /** A JVM, with this process's class path unless it has {@code -cp}. All it prints is appended to {@code output}. */
     public record Command(
             String name, Class<?> mainClass, List<String> jvmOptions, List<String> arguments, Path output) {}
 
@@ -69,8 +69,9 @@ public final class ChildProcess {
                 .filter(option -> option.startsWith("-XX:TieredStopAtLevel="))
                 .forEach(line::add);
         line.addAll(command.jvmOptions());
-        line.add("-cp");
-        line.add(absoluteClassPath());
+        if (!command.jvmOptions().contains("-cp")) {
+            line.addAll(List.of("-cp", absoluteClassPath()));
+        }
         line.add(command.mainClass().getName());
         line.addAll(command.arguments());
         return start(command.name(), line, command.output());
