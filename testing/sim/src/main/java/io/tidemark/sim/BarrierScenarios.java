@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Read barriers across leader changes (R22). {@link BarrierReader} checks each result. */
 final class BarrierScenarios {
-    private static long await(Scenario scenario, CompletableFuture<Long> barrier) {
+    static long await(Scenario scenario, CompletableFuture<Long> barrier) {
         scenario.await("a read barrier ends", barrier::isDone);
         return barrier.join();
     }
@@ -62,26 +62,5 @@ final class BarrierScenarios {
         scenario.heal(one, other);
         scenario.runFor(SECOND_NS / 4);
         assertEquals(1L, await(scenario, barrier));
-    }
-
-    @Setup(fsynced = true)
-    void shouldRepeatABarrierAtTheNewLeader(Scenario scenario) {
-        BarrierReader reader = new BarrierReader(scenario.cluster, scenario.client);
-        scenario.commit(3);
-        scenario.kill(scenario.leader());
-        assertEquals(3L, await(scenario, reader.read(0)));
-    }
-
-    // Nothing is written, so only the barrier shows that the followers are unreachable.
-    void shouldResumeBarriersAfterAnIsolatedLeaderIsReplaced(Scenario scenario) {
-        BarrierReader reader = new BarrierReader(scenario.cluster, scenario.client);
-        scenario.leadBesideTheController();
-        scenario.commit(3);
-        SimBroker old = scenario.leader();
-        scenario.isolate(old);
-        assertEquals(-1L, await(scenario, reader.read(0)));
-        scenario.awaitOtherLeader(old);
-        scenario.awaitIsrSize(2);
-        assertEquals(3L, await(scenario, reader.read(0)));
     }
 }

@@ -2,7 +2,6 @@ package io.tidemark.sim;
 
 import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertFalse;
-import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.client.internal.SteppedClient;
@@ -56,25 +55,6 @@ final class ControlScenarios {
         scenario.restart(controller);
     }
 
-    // L-16: whichever of five brokers dies, sends succeed before its session could have expired.
-    void shouldFailOverFromAnyBrokerBeforeItsSessionExpires() {
-        for (int victim = 1; victim <= 5; victim++) {
-            try (Scenario scenario = new Scenario(5, 3, 2)) {
-                scenario.commit(5);
-                SimBroker dead = scenario.cluster.broker(victim);
-                long killedNs = scenario.cluster.world().scheduler().nowNs();
-                scenario.kill(dead);
-                scenario.commit(3);
-                long gapNs = scenario.cluster.world().scheduler().nowNs() - killedNs;
-                long sessionNs =
-                        scenario.cluster.world().parameters().sessionTtl().toNanos();
-                assertTrue(gapNs < sessionNs, "victim=" + victim + ", gapNs=" + gapNs + ", sessionNs=" + sessionNs);
-                scenario.restart(dead);
-                scenario.end();
-            }
-        }
-    }
-
     // the controller's conductor stalls for a minute while its session stays alive. Then a leader dies.
     @Setup(brokers = 4, minIsr = 1)
     void shouldReplaceAStalledController(Scenario scenario) {
@@ -113,23 +93,6 @@ final class ControlScenarios {
         scenario.commit(1);
     }
 
-    // The remaining follower's fetches reveal the election, long before the controller's silence would.
-    @Setup(brokers = 4)
-    void shouldLeadWhenElectedByAControllerThatCannotReachIt(Scenario scenario) {
-        SimBroker controller = scenario.awaitFreeController();
-        SimBroker leader = scenario.leader();
-        SimBroker next = scenario.replica(0, leader);
-        scenario.commit(1);
-        scenario.cut(controller, next);
-        scenario.kill(leader);
-        scenario.await("the election is stored", () -> scenario.leader() == next);
-
-        scenario.runFor(4 * SECOND_NS);
-        assertEquals("LEADER", scenario.log(next).role);
-        scenario.commit(1);
-        scenario.heal(controller, next);
-    }
-
     // C-08: the number of coordination requests grows with the changed partitions only; no broker reloads everything.
     void shouldBoundCoordinationRequestsWhenManyLeadersDie(Scenario scenario) {
         AdminModel model = scenario.cluster.oracle().admin();
@@ -157,7 +120,7 @@ final class ControlScenarios {
                 .sum();
     }
 
-    private static void await(Scenario scenario, CompletableFuture<?> reply) {
+    static void await(Scenario scenario, CompletableFuture<?> reply) {
         scenario.await("a reply", reply::isDone);
     }
 

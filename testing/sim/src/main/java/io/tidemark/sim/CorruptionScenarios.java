@@ -11,7 +11,7 @@ import java.util.Objects;
 /** Silent disk corruption: corrupt data is never served, and the replica is repaired (D-04, L-15). */
 final class CorruptionScenarios {
     /** The position in a batch of a byte of its base offset, whose lowest bit is worth 256. */
-    private static final int OFFSET_BYTE = 6;
+    static final int OFFSET_BYTE = 6;
 
     // D-03: the checksum does not cover the base offset, which changes on the way to a follower.
     void shouldNotStoreABatchWhoseBaseOffsetChangedInTransit(Scenario scenario) {
@@ -22,15 +22,6 @@ final class CorruptionScenarios {
         scenario.commit(2);
         scenario.awaitInSync(follower, true);
         assertEquals(4, scenario.log(follower).end());
-    }
-
-    // D-03: the same on the way to a consumer.
-    void shouldNotDeliverABatchWhoseBaseOffsetChangedInTransit(Scenario scenario) {
-        scenario.commit(30);
-        scenario.await("all is read", () -> scenario.client.positionOf(0) == 30);
-        scenario.cluster.network().changeBit(scenario.leader().machine.host, scenario.client.machine.host, OFFSET_BYTE);
-        assertTrue(scenario.client.seekBack(0, 10));
-        scenario.await("all is read again", () -> scenario.client.positionOf(0) == 30);
     }
 
     // ST-34: a consumer fetches a corrupt batch from the leader.
@@ -44,18 +35,6 @@ final class CorruptionScenarios {
         scenario.awaitInSync(leader, true);
     }
 
-    // ST-34: an empty follower needs a batch that is corrupt on the leader.
-    void shouldFailOverWhenAFollowerFetchesACorruptBatch(Scenario scenario) {
-        SimBroker leader = scenario.leader();
-        SimBroker follower = scenario.replica(0, leader);
-        scenario.commit(30);
-        scenario.corrupt(leader, 10);
-        scenario.replaceDisk(follower);
-        scenario.awaitOtherLeader(leader);
-        scenario.awaitInSync(leader, true);
-        scenario.awaitInSync(follower, true);
-    }
-
     // ST-34: recovery after a crash finds corruption in flushed data.
     @Setup(fsynced = true)
     void shouldRefetchALogWhenRecoveryFindsCorruption(Scenario scenario) {
@@ -67,45 +46,6 @@ final class CorruptionScenarios {
         scenario.restart(follower);
         scenario.awaitInSync(follower, true);
         assertEquals(30, scenario.log(follower).end());
-    }
-
-    // D-03: the scrubber finds corruption on a follower, which fetches the log again.
-    void shouldDetectCorruptionInUnreadData(Scenario scenario) {
-        SimBroker follower = scenario.replica(0, scenario.leader());
-        Log before = log(scenario, follower);
-        closeSegment(scenario, follower);
-        scenario.corrupt(follower, 10);
-        scenario.await("the end of its role", () -> scenario.log(follower).role.equals("NONE"));
-        scenario.commit(1);
-        scenario.await("a new log", () -> !before.equals(scenario.log(follower).log));
-        scenario.awaitInSync(follower, true);
-    }
-
-    // D-04, FSYNCED: the last complete copy is corrupt. Its broker keeps running, and refetches the log after an
-    // operator's unclean election.
-    @Setup(minIsr = 1, fsynced = true)
-    void shouldRequireAnUncleanElectionWhenTheLastCompleteReplicaIsCorrupt(Scenario scenario) {
-        SimBroker a = scenario.leader();
-        SimBroker b = scenario.replica(0, a);
-        SimBroker c = scenario.replica(0, a, b);
-        scenario.commit(30);
-        scenario.runFor(120 * SECOND_NS);
-        scenario.kill(b);
-        scenario.kill(c);
-        scenario.awaitInSync(b, false);
-        scenario.awaitInSync(c, false);
-        scenario.kill(a);
-        scenario.corrupt(a, 10);
-        scenario.restart(a);
-        scenario.start(b);
-        scenario.start(c);
-        scenario.runFor(30 * SECOND_NS);
-        assertEquals(a.id, scenario.record().leader().broker());
-
-        var unused = scenario.client.client().electUnclean(SimClient.TOPIC);
-        scenario.awaitOtherLeader(a);
-        scenario.awaitInSync(a, true);
-        assertEquals(30, scenario.log(a).end());
     }
 
     // D-04, R-02: one of a broker's four logs is corrupt.
@@ -143,34 +83,6 @@ final class CorruptionScenarios {
         scenario.heal(a, b);
         scenario.restart(a);
         scenario.awaitInSync(a, true);
-    }
-
-    // I-02, K-05: the broker's cached partition state does not yet show that it has rejoined the ISR.
-    @Setup(brokers = 4)
-    void shouldReadThePartitionStateBeforeReplacingACorruptLog(Scenario scenario) {
-        SimBroker controller = scenario.awaitFreeController();
-        SimBroker a = scenario.leader();
-        SimBroker b = scenario.replica(0, a);
-        SimBroker c = scenario.replica(0, a, b);
-        closeSegment(scenario, b);
-        scenario.cut(a, b);
-        scenario.appendAtLeader();
-        scenario.awaitInSync(b, false);
-        scenario.runFor(SECOND_NS);
-        scenario.cut(controller, b);
-        scenario.heal(a, b);
-        scenario.awaitInSync(b, true);
-        scenario.kill(c);
-        scenario.awaitInSync(c, false);
-        scenario.corrupt(b, 10);
-        scenario.await("the end of its role", () -> scenario.log(b).role.equals("NONE"));
-        scenario.cut(a, b);
-        scenario.runFor(5 * SECOND_NS);
-        scenario.kill(a);
-        scenario.heal(controller, b);
-        scenario.runFor(20 * SECOND_NS);
-        scenario.heal(a, b);
-        scenario.restart(a);
     }
 
     // I-02, I-15: a write that adds the follower to the ISR is in flight when its log is found corrupt, and arrives
@@ -249,14 +161,14 @@ final class CorruptionScenarios {
     }
 
     /** Commits until the replica has a sealed segment, because only those are scrubbed. */
-    private static void closeSegment(Scenario scenario, SimBroker replica) {
+    static void closeSegment(Scenario scenario, SimBroker replica) {
         while (LogProbe.segments(log(scenario, replica), 0).segmentCount() < 2) {
             scenario.appendAtLeader(100);
         }
         scenario.commit(1);
     }
 
-    private static Log log(Scenario scenario, SimBroker broker) {
+    static Log log(Scenario scenario, SimBroker broker) {
         return Objects.requireNonNull(scenario.log(broker).log);
     }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.sim;
 
 import static io.tidemark.sim.Checks.assertEquals;
-import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.sim.History.Outcome;
@@ -9,27 +8,6 @@ import io.tidemark.sim.History.Sent;
 
 /** ISR membership, and commits while an ISR change is in flight. */
 final class IsrScenarios {
-    // RP-03: C lacks committed records, and the new leader's high watermark is stale.
-    @Setup(minIsr = 1)
-    void shouldKeepAFollowerOutOfTheIsrUntilItHasAllCommittedRecords(Scenario scenario) {
-        SimBroker a = scenario.leader();
-        SimBroker b = scenario.replica(0, a);
-        SimBroker c = scenario.replica(0, a, b);
-        scenario.isolate(c);
-        scenario.commit(3);
-        scenario.awaitInSync(c, false);
-        scenario.commit(10);
-        scenario.kill(a);
-        scenario.awaitLeader(b);
-        scenario.heal(c);
-        scenario.awaitInSync(c, true);
-        assertTrue(
-                scenario.log(c).end() >= 13, () -> "logEnd=" + scenario.log(c).end());
-        scenario.kill(b);
-        scenario.awaitLeader(c);
-        scenario.commit(1);
-    }
-
     // RP-11: the write that adds B is delayed until B has lost its disk.
     void shouldRejectADelayedJoinOfAReplicaThatLostItsDisk(Scenario scenario) {
         SimBroker a = scenario.leader();
@@ -47,58 +25,6 @@ final class IsrScenarios {
         scenario.kill(a);
         scenario.awaitOtherLeader(a);
         scenario.commit(1);
-    }
-
-    // RP-17 (a), (d): the topic is idle for ten lag limits, and then receives occasional records.
-    void shouldNotChangeTheIsrOfAnIdleTopic(Scenario scenario) {
-        scenario.commit(1);
-        int writes = scenario.cluster.oracle().recordWrites();
-        scenario.runFor(30 * SECOND_NS);
-        for (int i = 0; i < 5; i++) {
-            scenario.commit(1);
-            scenario.runFor(27 * SECOND_NS / 10);
-        }
-        assertEquals(writes, scenario.cluster.oracle().recordWrites());
-    }
-
-    // RP-17 (e): the leader still reaches the coordination service.
-    void shouldRejectAppendsWhenTheLeaderCannotReachItsFollowers(Scenario scenario) {
-        SimBroker a = scenario.leader();
-        scenario.commit(3);
-        // The followers are cut from each other too, or one of them would take over.
-        scenario.cluster.brokers().forEach(scenario::isolate);
-        Sent early = scenario.send(1)[0];
-        scenario.awaitIsrSize(1);
-        Sent late = scenario.send(1)[0];
-        scenario.await("an outcome", () -> late.outcome != Outcome.PENDING);
-        assertTrue(early.outcome != Outcome.OK && late.outcome != Outcome.OK, () -> early + " " + late);
-        scenario.heal(a);
-    }
-
-    // RP-22: a follower's disk is replaced while the topic is idle.
-    void shouldFillAnEmptyDiskWithoutNewRecords(Scenario scenario) {
-        SimBroker follower = scenario.replica(0, scenario.leader());
-        scenario.commit(30);
-        scenario.replaceDisk(follower);
-        scenario.await(
-                "it is back",
-                () -> scenario.isInSync(follower) && scenario.log(follower).end() == 30);
-    }
-
-    // RP-23: the leader and one follower are partitioned; the third broker reaches both.
-    void shouldChangeTheIsrOnceWhenOneLinkIsCut(Scenario scenario) {
-        SimBroker a = scenario.leader();
-        SimBroker b = scenario.replica(0, a);
-        scenario.commit(3);
-        int writes = scenario.cluster.oracle().recordWrites();
-        scenario.cut(a, b);
-        scenario.commit(3);
-        scenario.runFor(30 * SECOND_NS);
-        scenario.commit(3);
-        assertEquals(writes + 1, scenario.cluster.oracle().recordWrites());
-        assertEquals(a, scenario.leader());
-        scenario.heal(a, b);
-        scenario.awaitInSync(b, true);
     }
 
     // L-04: A considers B dead because connections to it are refused, while B fetches over a new connection.
@@ -234,18 +160,6 @@ final class IsrScenarios {
         scenario.runFor(SECOND_NS / 2);
         scenario.releaseWatches(a);
         scenario.commit(1);
-    }
-
-    // the leader's lane blocks on its disk for a minute while its session stays alive.
-    void shouldResignWhenALaneStalls(Scenario scenario) {
-        SimBroker a = scenario.leader();
-        scenario.commit(3);
-        scenario.process(a).stallLanes(60 * SECOND_NS);
-        scenario.awaitOtherLeader(a);
-        scenario.commit(5);
-        assertEquals(1, scenario.process(a).broker.counters().get("lane.stalls"));
-        scenario.awaitInSync(a, true);
-        assertEquals(8, scenario.log(a).end());
     }
 
     // I-16: a delayed fetch arrives after the leader has seen the follower's new registration.

@@ -23,39 +23,12 @@ final class MachineScenarios {
         assertFalse(scenario.hasReached("result of a command evicted"));
     }
 
-    void shouldCompleteACommandWhoseRecordWasTrimmedDuringAPause(Scenario scenario) {
-        MachineWorkload counter = start(scenario);
-        MachineHost lagging = counter.host(1);
-        Increment increment = counter.rules.start(Records.NO_TERM);
-        scenario.cluster.brokers().forEach(scenario::cutClient);
-        lagging.submit(increment, null);
-        lagging.wakeAll();
-        scenario.runFor(SECOND_NS / 10);
-        lagging.pause(60 * SECOND_NS);
-        scenario.cluster.brokers().forEach(scenario::healClient);
-        snapshot(scenario, counter, Defect.NONE);
-        snapshot(scenario, counter, Defect.NONE);
-        lagging.read();
-        counter.finish();
-        assertTrue(scenario.hasReached("lagging host restored a snapshot"));
-        assertTrue(increment.hasReturned());
-    }
-
     void shouldKeepTheLogOfASnapshotWithoutAManifest(Scenario scenario) {
         MachineWorkload counter = start(scenario);
         snapshot(scenario, counter, Defect.LOST_MANIFEST);
         snapshot(scenario, counter, Defect.LOST_MANIFEST);
         counter.finish();
         assertFalse(scenario.hasReached("state machine topics trimmed"));
-    }
-
-    void shouldRestoreThePreviousSnapshotIfTheNewestIsCorrupt(Scenario scenario) {
-        MachineWorkload counter = start(scenario);
-        snapshot(scenario, counter, Defect.NONE);
-        snapshot(scenario, counter, Defect.FLIPPED_BIT);
-        counter.finish();
-        assertTrue(scenario.hasReached("state machine topics trimmed"));
-        assertTrue(scenario.hasReached("corrupt snapshot skipped"));
     }
 
     void shouldDropACommandOfAnEndedTerm(Scenario scenario) {
@@ -71,14 +44,14 @@ final class MachineScenarios {
     }
 
     /** Starts hosts that write snapshots only on request. */
-    private static MachineWorkload start(Scenario scenario) {
+    static MachineWorkload start(Scenario scenario) {
         MachineWorkload counter = new MachineWorkload(scenario.cluster, Long.MAX_VALUE);
         counter.awaitLeader();
         return counter;
     }
 
     /** Makes the first host submit a command and then write a snapshot. */
-    private static void snapshot(Scenario scenario, MachineWorkload counter, Defect defect) {
+    static void snapshot(Scenario scenario, MachineWorkload counter, Defect defect) {
         MachineHost writer = counter.host(0);
         writer.submit(counter.rules.start(Records.NO_TERM), null);
         counter.defects.add(defect);

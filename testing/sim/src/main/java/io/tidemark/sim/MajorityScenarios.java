@@ -1,7 +1,6 @@
 package io.tidemark.sim;
 
 import static io.tidemark.sim.Checks.assertEquals;
-import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import java.nio.file.Path;
@@ -11,23 +10,6 @@ import java.util.List;
 final class MajorityScenarios {
     /** Longer than any wait of the controller. */
     private static final long ABSENCE_NS = 20 * SECOND_NS;
-
-    // RP-28: each broker is missing once, so later rounds start from an ISR of two.
-    @Setup(fsynced = true)
-    void shouldServeEveryRecordWithAnyMajority(Scenario scenario) {
-        allowMajority(scenario);
-        for (SimBroker missing : scenario.cluster.brokers()) {
-            scenario.commit(7);
-            long committed = scenario.model().committedEnd();
-            scenario.send(3);
-            powerOffAll(scenario);
-            scenario.cluster.brokers().stream().filter(each -> each != missing).forEach(scenario::start);
-            scenario.awaitUnregistered(missing);
-            scenario.commit(1);
-            Scenario.demand("I-03", scenario.model().committedEnd() > committed, "every record survives");
-        }
-        assertTrue(scenario.hasReached(RecordRules.MAJORITY_ELECTION));
-    }
 
     // With the topic's min ISR of 2, the ISR could be the two brokers that do not return.
     @Setup(brokers = 5, replicationFactor = 5, fsynced = true)
@@ -118,12 +100,12 @@ final class MajorityScenarios {
         expectEveryRecord(scenario, 7);
     }
 
-    private static void allowMajority(Scenario scenario) {
+    static void allowMajority(Scenario scenario) {
         scenario.alter("recovery.quorum", "majority");
         scenario.runFor(SECOND_NS);
     }
 
-    private static void powerOffAll(Scenario scenario) {
+    static void powerOffAll(Scenario scenario) {
         scenario.cluster.brokers().stream().filter(SimBroker::isRunning).forEach(scenario::powerOff);
     }
 

@@ -1,6 +1,5 @@
 package io.tidemark.sim;
 
-import static io.tidemark.sim.Checks.assertNull;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import java.util.function.Consumer;
@@ -19,38 +18,8 @@ final class RestoreScenarios {
         rollBackAfter(scenario -> scenario.alter("retention.ms", "-1"));
     }
 
-    void shouldRejectAStoreThatLacksATopic() {
-        rollBackAfter(scenario ->
-                scenario.await("created", scenario.client.client().createTopic("later", 1, 3, 2, false)::isDone));
-    }
-
-    void shouldStopWhenTheStoreIsRolledBackUnderALiveSession() {
-        try (Scenario scenario = new Scenario(1, 1, 1)) {
-            StoreBackup backup = StoreBackup.of(scenario.cluster);
-            scenario.alter("retention.ms", "-1");
-            scenario.commit(5);
-            scenario.runFor(SECOND_NS);
-            StoreBackup current = rollBack(scenario, backup);
-
-            scenario.runFor(31 * SECOND_NS);
-
-            Scenario.demand("C-09", scenario.leader().hasFailed(), "the broker stops");
-            recover(scenario, current);
-        }
-    }
-
-    void shouldRejectAnOlderStoreAmongOtherFaults() {
-        for (long seed = 1; seed <= 2; seed++) {
-            assertNull(
-                    SimRun.of(seed, "ROLL_BACK_STORE KILL_LEADER LOSE_REPLY MOVE", false)
-                            .run()
-                            .violation(),
-                    "seed=" + seed);
-        }
-    }
-
     /** Every broker that saw the change is killed, and must reject a backup from before it. */
-    private static void rollBackAfter(Consumer<Scenario> change) {
+    static void rollBackAfter(Consumer<Scenario> change) {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(5);
             StoreBackup backup = StoreBackup.of(scenario.cluster);
@@ -75,14 +44,14 @@ final class RestoreScenarios {
         }
     }
 
-    private static StoreBackup rollBack(Scenario scenario, StoreBackup backup) {
+    static StoreBackup rollBack(Scenario scenario, StoreBackup backup) {
         StoreBackup current = StoreBackup.of(scenario.cluster);
         scenario.cluster.oracle().failures().isStoreRolledBack = true;
         backup.restore(scenario.cluster);
         return current;
     }
 
-    private static void recover(Scenario scenario, StoreBackup current) {
+    static void recover(Scenario scenario, StoreBackup current) {
         scenario.cluster.brokers().stream().filter(SimBroker::isRunning).forEach(scenario::kill);
         current.restore(scenario.cluster);
         scenario.cluster.oracle().failures().isStoreRolledBack = false;

@@ -9,13 +9,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Lists and runs the scripted scenarios: the methods of {@link #GROUPS} whose names start with {@code should}. A method
- * that takes a {@link Scenario} gets one built from its {@link Setup}, and {@link Scenario#end} runs after it returns.
- * A method without parameters creates its own.
+ * Lists and runs the scenarios that mutants need: the methods of {@link #GROUPS} whose names start with {@code should}.
+ * A method that takes a {@link Scenario} gets one built from its {@link Setup}, and {@link Scenario#end} runs after it
+ * returns. A method without parameters creates its own. All other scenarios are tests, and are not in this jar.
  */
 final class Scenarios {
     static final List<Class<?>> GROUPS = List.of(
-            AbsenceScenarios.class,
             BarrierScenarios.class,
             CaseScenarios.class,
             ClientScenarios.class,
@@ -27,15 +26,11 @@ final class Scenarios {
             ElectionScenarios.class,
             EpochScenarios.class,
             FollowerReadScenarios.class,
-            FullDiskScenarios.class,
             GroupScenarios.class,
-            GrowthScenarios.class,
             IsrScenarios.class,
             LiveMoveScenarios.class,
             MachineScenarios.class,
             MajorityScenarios.class,
-            MoveScenarios.class,
-            NameScenarios.class,
             OutageScenarios.class,
             PowerScenarios.class,
             RestoreScenarios.class,

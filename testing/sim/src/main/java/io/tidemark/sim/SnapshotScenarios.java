@@ -31,24 +31,8 @@ final class SnapshotScenarios {
         restore(scenario, List.of(scenario.replica(1), scenario.replica(0)), SimBroker::revertDisk, 4 * SECOND_NS);
     }
 
-    @Setup(replicationFactor = 2, minIsr = 1)
-    void shouldWaitForTheOtherReplicaWhenTheOnlyMemberIsRestored(Scenario scenario) {
-        restore(scenario, List.of(scenario.leader()), SimBroker::restore, 4 * SECOND_NS);
-    }
-
-    // The availability that a crash must keep: the first broker to return leads.
-    @Setup(fsynced = true)
-    void shouldElectAKilledBrokerWithoutTheOthers(Scenario scenario) {
-        scenario.commit(5);
-        SimBroker first = scenario.replica(2);
-        scenario.cluster.brokers().forEach(scenario::kill);
-        scenario.restart(first);
-        scenario.awaitLeader(first);
-    }
-
     /** Kills the other brokers and then the given ones, with a pause after each, and restores the given ones. */
-    private static void restore(
-            Scenario scenario, List<SimBroker> restored, BiConsumer<SimBroker, Path> how, long pauseNs) {
+    static void restore(Scenario scenario, List<SimBroker> restored, BiConsumer<SimBroker, Path> how, long pauseNs) {
         scenario.commit(5);
         List<Path> snapshots = restored.stream().map(SimBroker::backUp).toList();
         scenario.commit(9);

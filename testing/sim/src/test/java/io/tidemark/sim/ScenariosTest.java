@@ -11,7 +11,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Runs every scenario, or those whose names contain the system property {@code tidemark.sim.scenario}. */
+/** Runs the scenarios of the mutants, or those whose names contain the property {@code tidemark.sim.scenario}. */
 class ScenariosTest {
     @TestFactory
     Stream<DynamicTest> shouldPassEveryScenario() {

@@ -3,9 +3,12 @@ package io.tidemark.sim;
 import io.tidemark.client.internal.SteppedClient;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Topic names that differ in case only, on Windows (F23). */
-final class NameScenarios {
+@ExtendWith(ScenarioExtension.class)
+final class NameScenariosTest {
     private static final String LOWER = "side";
     private static final String UPPER = "Side";
 
@@ -20,6 +23,7 @@ final class NameScenarios {
 
     // L-08: the other spelling is rejected while the topic exists. It is usable right after the deletion, also on a
     // broker that learns of both at once.
+    @Test
     @Setup(windows = true)
     void shouldRejectAnotherSpellingUntilTheTopicIsDeleted(Scenario scenario) {
         SteppedClient client = scenario.client.client();

@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Administration while a broker is down, and that broker's cleanup when it returns. */
-final class AbsenceScenarios {
+@ExtendWith(ScenarioExtension.class)
+final class AbsenceScenariosTest {
     private static final String SIDE = "side";
     private static final String LOG = SimClient.TOPIC + "-0";
 
@@ -56,6 +59,7 @@ final class AbsenceScenarios {
 
     // L-07, C-04: a reassignment to a dead broker stays visible, does not block commits, and can be cancelled. The
     // broker deletes its copy when it returns.
+    @Test
     @Setup(brokers = 4)
     void shouldShowAndCancelAReassignmentToADeadBroker(Scenario scenario) {
         scenario.commit(5);
@@ -78,6 +82,7 @@ final class AbsenceScenarios {
 
     // L-07, L-08: the reassignment completes even though the source broker is dead by then. The source deletes its log
     // when it returns.
+    @Test
     @Setup(brokers = 4)
     void shouldCompleteAReassignmentWhenItsTargetReturns(Scenario scenario) {
         scenario.commit(5);
@@ -102,6 +107,7 @@ final class AbsenceScenarios {
     }
 
     // L-08, CP-03: the live brokers free the space and recreate the topic. The dead one deletes its old logs later.
+    @Test
     @Setup(brokers = 4)
     void shouldDeleteAndRecreateATopicWhileABrokerIsDead(Scenario scenario) {
         SteppedClient client = scenario.client.client();

@@ -4,9 +4,13 @@ import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Disks fill up under live brokers (R8, R12a). */
-final class FullDiskScenarios {
+@ExtendWith(ScenarioExtension.class)
+final class FullDiskScenariosTest {
+    @Test
     void shouldMoveLeadershipOffAFullDiskAndRejoinWhenSpaceReturns(Scenario scenario) {
         SimBroker full = scenario.leader();
         fillAndSend(scenario, List.of(full));
@@ -14,12 +18,14 @@ final class FullDiskScenarios {
         checkOutOfSyncUntilFreed(scenario, full);
     }
 
+    @Test
     void shouldRemoveAFollowerWithAFullDiskWithinASecond(Scenario scenario) {
         SimBroker full = scenario.replica(0, scenario.leader());
         fillAndSend(scenario, List.of(full));
         checkOutOfSyncUntilFreed(scenario, full);
     }
 
+    @Test
     void shouldStopMovingLeadershipWhenAllDisksAreFull() {
         for (int minIsr = 1; minIsr <= 3; minIsr++) {
             try (Scenario scenario = new Scenario(3, 3, minIsr)) {
@@ -27,7 +33,7 @@ final class FullDiskScenarios {
                 scenario.runFor(10 * Scenario.SECOND_NS);
                 assertEquals(3 - minIsr, scenario.record().partitionEpoch());
                 assertEquals(minIsr, scenario.record().isr().size());
-                scenario.cluster.brokers().forEach(FullDiskScenarios::free);
+                scenario.cluster.brokers().forEach(FullDiskScenariosTest::free);
                 scenario.awaitIsrSize(3);
                 scenario.end();
             }

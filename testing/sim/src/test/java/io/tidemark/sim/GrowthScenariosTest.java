@@ -5,9 +5,12 @@ import static io.tidemark.sim.Checks.assertEquals;
 import io.tidemark.client.NewTopic;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Topics that are created while brokers are missing. */
-final class GrowthScenarios {
+@ExtendWith(ScenarioExtension.class)
+final class GrowthScenariosTest {
     private static final String TOPIC = "growing";
 
     private static List<Integer> replicas(Scenario scenario, int partition) {
@@ -31,6 +34,7 @@ final class GrowthScenarios {
     }
 
     // The controller dies during the first step. The next one finishes the growth and keeps an operator's choice.
+    @Test
     void shouldGrowATopicAsBrokersJoin(Scenario scenario) {
         SimBroker first = scenario.controller();
         List<SimBroker> others = killAllButTheController(scenario);
@@ -64,6 +68,7 @@ final class GrowthScenarios {
     }
 
     // The brokers have registered, but the controller's watch has not reported them yet.
+    @Test
     void shouldCreateATopicOnBrokersThatHaveJustStarted(Scenario scenario) {
         SimBroker controller = scenario.controller();
         List<SimBroker> others = killAllButTheController(scenario);
@@ -80,6 +85,7 @@ final class GrowthScenarios {
         succeed(scenario, created);
     }
 
+    @Test
     void shouldWaitForTheBrokersOfAnExplicitFactor(Scenario scenario) {
         List<SimBroker> others = killAllButTheController(scenario);
         scenario.runFor(Scenario.SECOND_NS);

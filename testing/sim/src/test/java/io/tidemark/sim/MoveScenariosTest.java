@@ -11,9 +11,12 @@ import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The metadata that brokers report during a reassignment. */
-final class MoveScenarios {
+@ExtendWith(ScenarioExtension.class)
+final class MoveScenariosTest {
     private static final int CONTROLLERS_KILLED = 4;
 
     private static void check(Scenario scenario) {
@@ -44,6 +47,7 @@ final class MoveScenarios {
 
     // RP-27, KAFKA-9672, KAFKA-9212: all three replicas move, and the controller dies after each of the first writes.
     // Every reported ISR contains only replicas, no leader reports a stale epoch, and commits continue.
+    @Test
     @Setup(brokers = 6)
     void shouldReportConsistentMetadataDuringAReassignment(Scenario scenario) {
         scenario.commit(5);
@@ -70,6 +74,7 @@ final class MoveScenarios {
     }
 
     // The throttle delays only the new replica, also under a new controller and a new leader.
+    @Test
     @Setup(brokers = 4)
     void shouldThrottleAReassignmentAcrossFailovers(Scenario scenario) {
         for (int batch = 0; batch < 30; batch++) {
@@ -92,6 +97,7 @@ final class MoveScenarios {
     }
 
     // The leader is drained, and each step is interrupted by a failover. The broker never gets a new replica.
+    @Test
     @Setup(brokers = 4)
     void shouldKeepReplicasOffADrainedBrokerAcrossFailovers(Scenario scenario) {
         SteppedClient client = scenario.client.client();

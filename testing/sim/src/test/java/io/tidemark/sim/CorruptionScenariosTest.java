@@ -1,0 +1,109 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Checks.assertEquals;
+import static io.tidemark.sim.Checks.assertTrue;
+import static io.tidemark.sim.CorruptionScenarios.OFFSET_BYTE;
+import static io.tidemark.sim.CorruptionScenarios.closeSegment;
+import static io.tidemark.sim.CorruptionScenarios.log;
+import static io.tidemark.sim.Scenario.SECOND_NS;
+
+import io.tidemark.log.Log;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The scenarios on the subject of {@link CorruptionScenarios} that no mutant needs. */
+@ExtendWith(ScenarioExtension.class)
+final class CorruptionScenariosTest {
+    // D-03: the same on the way to a consumer.
+    @Test
+    void shouldNotDeliverABatchWhoseBaseOffsetChangedInTransit(Scenario scenario) {
+        scenario.commit(30);
+        scenario.await("all is read", () -> scenario.client.positionOf(0) == 30);
+        scenario.cluster.network().changeBit(scenario.leader().machine.host, scenario.client.machine.host, OFFSET_BYTE);
+        assertTrue(scenario.client.seekBack(0, 10));
+        scenario.await("all is read again", () -> scenario.client.positionOf(0) == 30);
+    }
+
+    // ST-34: an empty follower needs a batch that is corrupt on the leader.
+    @Test
+    void shouldFailOverWhenAFollowerFetchesACorruptBatch(Scenario scenario) {
+        SimBroker leader = scenario.leader();
+        SimBroker follower = scenario.replica(0, leader);
+        scenario.commit(30);
+        scenario.corrupt(leader, 10);
+        scenario.replaceDisk(follower);
+        scenario.awaitOtherLeader(leader);
+        scenario.awaitInSync(leader, true);
+        scenario.awaitInSync(follower, true);
+    }
+
+    // D-03: the scrubber finds corruption on a follower, which fetches the log again.
+    @Test
+    void shouldDetectCorruptionInUnreadData(Scenario scenario) {
+        SimBroker follower = scenario.replica(0, scenario.leader());
+        Log before = log(scenario, follower);
+        closeSegment(scenario, follower);
+        scenario.corrupt(follower, 10);
+        scenario.await("the end of its role", () -> scenario.log(follower).role.equals("NONE"));
+        scenario.commit(1);
+        scenario.await("a new log", () -> !before.equals(scenario.log(follower).log));
+        scenario.awaitInSync(follower, true);
+    }
+
+    // D-04, FSYNCED: the last complete copy is corrupt. Its broker keeps running, and refetches the log after an
+    // operator's unclean election.
+    @Test
+    @Setup(minIsr = 1, fsynced = true)
+    void shouldRequireAnUncleanElectionWhenTheLastCompleteReplicaIsCorrupt(Scenario scenario) {
+        SimBroker a = scenario.leader();
+        SimBroker b = scenario.replica(0, a);
+        SimBroker c = scenario.replica(0, a, b);
+        scenario.commit(30);
+        scenario.runFor(120 * SECOND_NS);
+        scenario.kill(b);
+        scenario.kill(c);
+        scenario.awaitInSync(b, false);
+        scenario.awaitInSync(c, false);
+        scenario.kill(a);
+        scenario.corrupt(a, 10);
+        scenario.restart(a);
+        scenario.start(b);
+        scenario.start(c);
+        scenario.runFor(30 * SECOND_NS);
+        assertEquals(a.id, scenario.record().leader().broker());
+
+        var unused = scenario.client.client().electUnclean(SimClient.TOPIC);
+        scenario.awaitOtherLeader(a);
+        scenario.awaitInSync(a, true);
+        assertEquals(30, scenario.log(a).end());
+    }
+
+    // I-02, K-05: the broker's cached partition state does not yet show that it has rejoined the ISR.
+    @Test
+    @Setup(brokers = 4)
+    void shouldReadThePartitionStateBeforeReplacingACorruptLog(Scenario scenario) {
+        SimBroker controller = scenario.awaitFreeController();
+        SimBroker a = scenario.leader();
+        SimBroker b = scenario.replica(0, a);
+        SimBroker c = scenario.replica(0, a, b);
+        closeSegment(scenario, b);
+        scenario.cut(a, b);
+        scenario.appendAtLeader();
+        scenario.awaitInSync(b, false);
+        scenario.runFor(SECOND_NS);
+        scenario.cut(controller, b);
+        scenario.heal(a, b);
+        scenario.awaitInSync(b, true);
+        scenario.kill(c);
+        scenario.awaitInSync(c, false);
+        scenario.corrupt(b, 10);
+        scenario.await("the end of its role", () -> scenario.log(b).role.equals("NONE"));
+        scenario.cut(a, b);
+        scenario.runFor(5 * SECOND_NS);
+        scenario.kill(a);
+        scenario.heal(controller, b);
+        scenario.runFor(20 * SECOND_NS);
+        scenario.heal(a, b);
+        scenario.restart(a);
+    }
+}

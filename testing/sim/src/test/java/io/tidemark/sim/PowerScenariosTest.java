@@ -1,0 +1,64 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Checks.assertTrue;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The scenarios on the subject of {@link PowerScenarios} that no mutant needs. */
+@ExtendWith(ScenarioExtension.class)
+final class PowerScenariosTest {
+    // I-03: power fails at the moment of the last acknowledgement.
+    @Test
+    @Setup(fsynced = true)
+    void shouldKeepFsyncedRecordsWhenAllBrokersLosePower(Scenario scenario) {
+        for (int round = 0; round < 5; round++) {
+            scenario.commit(7);
+            long committed = scenario.model().committedEnd();
+            scenario.send(3);
+            scenario.cluster.brokers().forEach(scenario::powerOff);
+            scenario.cluster.brokers().forEach(scenario::start);
+            scenario.commit(1);
+            assertTrue(scenario.model().committedEnd() > committed);
+        }
+        scenario.end();
+        String reached = "leader elected on flushed data after a power failure";
+        assertTrue(scenario.hasReached(reached));
+    }
+
+    // The durability changes in both directions under load. Earlier commits must be flushed before the partition state
+    // says FSYNCED.
+    @Test
+    @Setup(fsynced = true)
+    void shouldKeepEarlierRecordsAfterATopicBecomesFsynced(Scenario scenario) {
+        for (int round = 0; round < 3; round++) {
+            scenario.alter("durability", "REPLICATED");
+            scenario.await(
+                    "durability is REPLICATED",
+                    () -> scenario.record().durability().equals("REPLICATED"));
+            scenario.commit(7);
+            scenario.send(3);
+            scenario.alter("durability", "FSYNCED");
+            scenario.await("durability is FSYNCED", () -> scenario.record().fsynced());
+            long committed = scenario.model().committedEnd();
+            scenario.cluster.brokers().forEach(scenario::powerOff);
+            scenario.cluster.brokers().forEach(scenario::start);
+            scenario.commit(1);
+            assertTrue(scenario.model().committedEnd() > committed);
+        }
+    }
+
+    // I-12, FSYNCED: one broker also loses its disk, and must catch up before it leads.
+    @Test
+    @Setup(fsynced = true)
+    void shouldNotElectAReplacedDiskAfterAllBrokersLosePower(Scenario scenario) {
+        SimBroker leader = scenario.leader();
+        scenario.commit(7);
+        scenario.cluster.brokers().forEach(scenario::powerOff);
+        scenario.start(leader);
+        scenario.replaceDisk(leader);
+        scenario.cluster.brokers().stream().filter(each -> each != leader).forEach(scenario::start);
+        scenario.awaitOtherLeader(leader);
+        scenario.commit(1);
+    }
+}
