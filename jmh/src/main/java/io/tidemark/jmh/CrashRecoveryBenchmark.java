@@ -26,11 +26,11 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures recovery from a process crash that left a whole 128 MiB log unflushed in the page cache. Both systems
- * validate every batch and rebuild their indexes.
+ * validate every batch and rebuild their indexes. {@code stop=clean} measures an open without recovery instead.
  *
  * <p>{@code until=open} ends when the log accepts reads and appends; neither system has flushed the records by then.
  * {@code until=flushed} adds the first flush. Tidemark writes the recovered bytes again in that flush, because an fsync
- * may have failed in the crashed process; Kafka does not. Closing is not timed, unlike in {@link RecoveryBenchmark}.
+ * may have failed in the crashed process; Kafka does not. Closing is not timed.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
@@ -48,9 +48,17 @@ public class CrashRecoveryBenchmark extends PeerBenchmark {
     @Param({"open", "flushed"})
     public String until = "open";
 
+    /** How the log was left. */
+    @Param({"crash", "clean"})
+    public String stop = "crash";
+
     public CrashRecoveryBenchmark() {}
 
-    /** A Tidemark log without a clean shutdown marker or a recovery point. */
+    private boolean isClean() {
+        return stop.equals("clean");
+    }
+
+    /** A Tidemark log. After a crash it has no clean shutdown marker and no recovery point. */
     @State(Scope.Thread)
     public static class TidemarkState {
         private BenchmarkDirectory directory;
@@ -61,11 +69,14 @@ public class CrashRecoveryBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void fill(CrashRecoveryBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillTidemark(directory.path(), BATCH_RECORDS, benchmark.valueBytes);
+            FilledLogs.fillTidemark(directory.path(), FilledLogs.BYTES, BATCH_RECORDS, benchmark.valueBytes);
         }
 
         @Setup(Level.Invocation)
-        public void crash() throws IOException {
+        public void crash(CrashRecoveryBenchmark benchmark) throws IOException {
+            if (benchmark.isClean()) {
+                return;
+            }
             Files.delete(directory.path().resolve("tidemark.clean-stop"));
             Files.deleteIfExists(directory.path().resolve("tidemark.recovery-points"));
             Files.deleteIfExists(directory.path().resolve("recovery-point-offset-checkpoint"));
@@ -73,9 +84,9 @@ public class CrashRecoveryBenchmark extends PeerBenchmark {
         }
 
         @TearDown(Level.Invocation)
-        public void close() {
+        public void close(CrashRecoveryBenchmark benchmark) {
             try (Log recovered = Objects.requireNonNull(log)) {
-                if (recovered.recoveryReport().scannedBytes() != recovered.sizeBytes()) {
+                if (!benchmark.isClean() && recovered.recoveryReport().scannedBytes() != recovered.sizeBytes()) {
                     throw new IllegalStateException("the log was not fully validated: " + recovered.recoveryReport());
                 }
             }
@@ -109,12 +120,14 @@ public class CrashRecoveryBenchmark extends PeerBenchmark {
         public void fill(CrashRecoveryBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
             partition = directory.path().resolve("kafka-0");
-            FilledLogs.fillKafka(partition, BATCH_RECORDS, benchmark.valueBytes);
+            FilledLogs.fillKafka(partition, FilledLogs.BYTES, BATCH_RECORDS, benchmark.valueBytes);
         }
 
         @Setup(Level.Invocation)
-        public void crash() throws IOException {
-            dirtySegments(partition);
+        public void crash(CrashRecoveryBenchmark benchmark) throws IOException {
+            if (!benchmark.isClean()) {
+                dirtySegments(partition);
+            }
         }
 
         @TearDown(Level.Invocation)
@@ -130,7 +143,7 @@ public class CrashRecoveryBenchmark extends PeerBenchmark {
 
     @Benchmark
     public long kafka(KafkaState state) throws IOException {
-        state.log = new KafkaLog(state.partition, FilledLogs.SEGMENT_BYTES, false);
+        state.log = new KafkaLog(state.partition, FilledLogs.SEGMENT_BYTES, isClean());
         if (until.equals("flushed")) {
             state.log.log().flush(true);
         }

@@ -12,14 +12,14 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 final class FilledLogs {
     static final int SEGMENT_BYTES = 32 << 20;
 
-    /** The smoke test sets a smaller size. */
-    private static final long BYTES = Long.getLong("tidemark.jmh.logBytes", 128L << 20);
+    /** The usual size of a log. The smoke test sets a smaller one. */
+    static final long BYTES = Long.getLong("tidemark.jmh.logBytes", 128L << 20);
 
     private FilledLogs() {}
 
-    /** Returns the number of records in about 128 MiB of batches. */
-    static long records(int count, int valueBytes) {
-        return BYTES / (61 + count * (valueBytes + 10L)) * count;
+    /** Returns the number of records in about that many bytes of batches. */
+    static long records(long logBytes, int count, int valueBytes) {
+        return logBytes / (61 + count * (valueBytes + 10L)) * count;
     }
 
     static Log open(Path directory) {
@@ -36,20 +36,20 @@ final class FilledLogs {
         return batch;
     }
 
-    static void fillTidemark(Path directory, int count, int valueBytes) {
+    static void fillTidemark(Path directory, long logBytes, int count, int valueBytes) {
         BatchBuilder batch = batch(count, valueBytes);
         try (Log log = open(directory)) {
-            while (log.logEndOffset() < records(count, valueBytes)) {
+            while (log.logEndOffset() < records(logBytes, count, valueBytes)) {
                 log.append(batch.buffer(), 0, batch.length(), 0);
             }
         }
     }
 
-    static void fillKafka(Path partition, int count, int valueBytes) throws IOException {
+    static void fillKafka(Path partition, long logBytes, int count, int valueBytes) throws IOException {
         MemoryRecords batch = KafkaLog.batch(count, valueBytes);
         ByteBuffer bytes = batch.buffer();
         try (KafkaLog log = new KafkaLog(partition, SEGMENT_BYTES, true)) {
-            while (log.log().logEndOffset() < records(count, valueBytes)) {
+            while (log.log().logEndOffset() < records(logBytes, count, valueBytes)) {
                 // An append assigns the base offset in place, and the next append requires 0.
                 bytes.putLong(0, 0);
                 log.log().appendAsLeader(batch, 0);
@@ -57,9 +57,9 @@ final class FilledLogs {
         }
     }
 
-    static ChronicleLog chronicle(Path directory, int count, int valueBytes) {
+    static ChronicleLog chronicle(Path directory, long logBytes, int count, int valueBytes) {
         ChronicleLog log = new ChronicleLog(directory, valueBytes);
-        for (long left = records(count, valueBytes); left > 0; left--) {
+        for (long left = records(logBytes, count, valueBytes); left > 0; left--) {
             log.append(1);
         }
         return log;

@@ -143,7 +143,7 @@ public class GarbageBenchmark {
         @Setup(Level.Trial)
         public void open(GarbageBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillTidemark(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
+            FilledLogs.fillTidemark(directory.path(), FilledLogs.BYTES, benchmark.batchRecords, benchmark.valueBytes);
             log = FilledLogs.open(directory.path());
             scan = new LogScan(log.tail(0), benchmark.valueBytes);
             atEnd(this::close);

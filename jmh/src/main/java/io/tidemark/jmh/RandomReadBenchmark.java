@@ -26,7 +26,7 @@ import org.openjdk.jmh.annotations.Warmup;
  * Measures the time to find the batch at a random offset and read its first record.
  *
  * <p>The expected cost is under a microsecond, mostly cache misses: binary searches of the segments and the sparse
- * index (about 15 steps), then a scan of up to one index interval (4 KiB). Offsets use a fixed seed, and the 128 MiB
+ * index (about 15 steps), then a scan of up to one index interval (4 KiB). Offsets use a fixed seed, and the
  * log is in the page cache. Bursts of {@value #BURST} reads are timed. Chronicle looks up a record by index and copies
  * it.
  */
@@ -44,6 +44,10 @@ public class RandomReadBenchmark extends PeerBenchmark {
     @Param({"100", "1024"})
     public int valueBytes;
 
+    /** Size of the log. */
+    @Param({"128", "1280"})
+    public int logMiB;
+
     private SplittableRandom random = new SplittableRandom(1);
     private long records;
 
@@ -53,7 +57,11 @@ public class RandomReadBenchmark extends PeerBenchmark {
     @Setup(Level.Trial)
     public void seed() {
         random = new SplittableRandom(1);
-        records = FilledLogs.records(1, valueBytes);
+        records = FilledLogs.records(logBytes(), 1, valueBytes);
+    }
+
+    private long logBytes() {
+        return (long) logMiB << 20;
     }
 
     /** A filled Tidemark log. */
@@ -69,8 +77,9 @@ public class RandomReadBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillTidemark(directory.path(), 1, benchmark.valueBytes);
+            FilledLogs.fillTidemark(directory.path(), benchmark.logBytes(), 1, benchmark.valueBytes);
             log = FilledLogs.open(directory.path());
+            log.forEachBatch(0, log.logEndOffset(), RecordBatch::ensureValid);
         }
 
         @TearDown(Level.Trial)
@@ -109,7 +118,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillKafka(directory.path().resolve("kafka-0"), 1, benchmark.valueBytes);
+            FilledLogs.fillKafka(directory.path().resolve("kafka-0"), benchmark.logBytes(), 1, benchmark.valueBytes);
             // Opened as after a crash: Kafka's log leaves the last index untrimmed here, and would scan half a segment.
             log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
         }
@@ -148,7 +157,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            log = FilledLogs.chronicle(directory.path(), 1, benchmark.valueBytes);
+            log = FilledLogs.chronicle(directory.path(), benchmark.logBytes(), 1, benchmark.valueBytes);
         }
 
         @TearDown(Level.Trial)

@@ -16,7 +16,9 @@ final class RecordSource {
 
     /** Appends about 128 MiB. */
     void fill(Log log) {
-        for (long left = FilledLogs.records(batchRecords, value.length); left > 0; left -= batchRecords) {
+        for (long left = FilledLogs.records(FilledLogs.BYTES, batchRecords, value.length);
+                left > 0;
+                left -= batchRecords) {
             if (batchRecords == 1) {
                 log.append(value);
             } else {

@@ -83,12 +83,12 @@ public class RetainedAppendBenchmark extends PeerBenchmark {
 
     @Benchmark
     public void chronicle(ChronicleState state) throws Exception {
-        state.queue.fillFile(FilledLogs.records(batchRecords, valueBytes), false);
+        state.queue.fillFile(FilledLogs.records(FilledLogs.BYTES, batchRecords, valueBytes), false);
     }
 
     @Benchmark
     public void chronicleFsync(ChronicleState state) throws Exception {
-        state.queue.fillFile(FilledLogs.records(batchRecords, valueBytes), true);
+        state.queue.fillFile(FilledLogs.records(FilledLogs.BYTES, batchRecords, valueBytes), true);
     }
 
     /** A queue that only Chronicle's forks open. */

@@ -67,7 +67,7 @@ public class ScanBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillTidemark(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
+            FilledLogs.fillTidemark(directory.path(), FilledLogs.BYTES, benchmark.batchRecords, benchmark.valueBytes);
             log = FilledLogs.open(directory.path());
             scan = new LogScan(log.tail(0), benchmark.valueBytes);
             inPlace = new LogScan(log.tail(0).inPlace(), benchmark.valueBytes);
@@ -107,7 +107,11 @@ public class ScanBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillKafka(directory.path().resolve("kafka-0"), benchmark.batchRecords, benchmark.valueBytes);
+            FilledLogs.fillKafka(
+                    directory.path().resolve("kafka-0"),
+                    FilledLogs.BYTES,
+                    benchmark.batchRecords,
+                    benchmark.valueBytes);
             // Opened as after a crash: Kafka's log leaves the last index untrimmed here, and would scan half a segment.
             log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
         }
@@ -161,7 +165,8 @@ public class ScanBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            log = FilledLogs.chronicle(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
+            log = FilledLogs.chronicle(
+                    directory.path(), FilledLogs.BYTES, benchmark.batchRecords, benchmark.valueBytes);
         }
 
         @TearDown(Level.Trial)

@@ -72,7 +72,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
         opened = log;
         MemoryRecords batch = KafkaLog.batch(batchRecords, valueBytes);
         ByteBuffer bytes = batch.buffer();
-        while (log.log().logEndOffset() < FilledLogs.records(batchRecords, valueBytes)) {
+        while (log.log().logEndOffset() < FilledLogs.records(FilledLogs.BYTES, batchRecords, valueBytes)) {
             bytes.putLong(0, 0);
             log.log().appendAsLeader(batch, 0);
         }
@@ -81,6 +81,6 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
 
     @Benchmark
     public void chronicle() {
-        opened = FilledLogs.chronicle(directory.path(), batchRecords, valueBytes);
+        opened = FilledLogs.chronicle(directory.path(), FilledLogs.BYTES, batchRecords, valueBytes);
     }
 }

@@ -364,8 +364,8 @@ final class Rows {
                 "ns",
                 Kind.COST,
                 null,
-                score(TIDEMARK, jmh("LookupBenchmark.tidemark", 3, 3, "logMiB=1280")),
-                score("128 MiB", jmh("LookupBenchmark.tidemark", 3, 3, "logMiB=128")));
+                score(TIDEMARK, jmh("RandomReadBenchmark.tidemark", 3, 3, "logMiB=1280", "valueBytes=100")),
+                score("128 MiB", jmh("RandomReadBenchmark.tidemark", 3, 3, "logMiB=128", "valueBytes=100")));
         for (String until : List.of("open", "flushed")) {
             for (int bytes : until.equals("open") ? VALUE_BYTES : List.of(100)) {
                 add(
@@ -374,7 +374,14 @@ final class Rows {
                         "ms",
                         Kind.TIME,
                         2.0,
-                        pair("CrashRecoveryBenchmark", "Kafka", 6, 3, "until=" + until, "valueBytes=" + bytes));
+                        pair(
+                                "CrashRecoveryBenchmark",
+                                "Kafka",
+                                6,
+                                3,
+                                "stop=crash",
+                                "until=" + until,
+                                "valueBytes=" + bytes));
             }
         }
         Figure[] compaction = pair("CompactionBenchmark", "Kafka", 3, 3, "keys=100000");
