@@ -169,6 +169,7 @@
               <forceCreation>true</forceCreation>
               <excludes>
                 <exclude>${fixtures}</exclude>
+                <exclude>io/tidemark/fixture/**</exclude>
               </excludes>
             </configuration>
           </execution>
@@ -181,6 +182,7 @@
               <classifier>fixtures</classifier>
               <includes>
                 <include>${fixtures}</include>
+                <include>io/tidemark/fixture/**</include>
               </includes>
             </configuration>
           </execution>

@@ -33,6 +33,12 @@
       </activation>
       <dependencies>
         <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-replication</artifactId>
+          <classifier>fixtures</classifier>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
           <scope>test</scope>

@@ -1,16 +1,13 @@
 package io.tidemark.jmh;
 
 import io.tidemark.broker.Broker;
-import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
-import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
-import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.LocalBrokers;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -22,9 +19,7 @@ final class BenchmarkCluster implements AutoCloseable {
     private static final long RETENTION_BYTES = 1L << 30;
 
     private final BenchmarkDirectory directory;
-    private final LocalStore store = LocalStore.create();
-    private final List<Coordination> sessions = new ArrayList<>();
-    private final List<Broker> brokers = new ArrayList<>();
+    private final LocalBrokers brokers;
     private final Broker leader;
     private final Client client;
 
@@ -34,20 +29,12 @@ final class BenchmarkCluster implements AutoCloseable {
 
     BenchmarkCluster(BenchmarkDirectory directory, int brokerCount, boolean isEmbedded) {
         this.directory = directory;
+        brokers = new LocalBrokers(directory.path());
         for (int id = 1; id <= brokerCount; id++) {
-            Coordination session = store.connect(
-                    CoordinationConfig.builder().clientName("broker-" + id).build());
-            sessions.add(session);
-            BrokerConfig config = BrokerConfig.builder()
-                    .brokerId(id)
-                    .dataDirectory(dataDirectory(id))
-                    .coordination("local:")
-                    .lanes(1)
-                    .retentionBytes(RETENTION_BYTES)
-                    .build();
-            brokers.add(Broker.start(config, session));
+            brokers.start(
+                    brokers.config(id).lanes(1).retentionBytes(RETENTION_BYTES).build(), CoordinationConfig.builder());
         }
-        leader = brokers.get(0);
+        leader = brokers.broker(1);
         client = isEmbedded ? leader.client() : Client.connect(leader.address());
         await("all brokers and a controller", () -> {
             var cluster = client.admin().describeCluster();
@@ -56,7 +43,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     Path dataDirectory(int brokerId) {
-        return directory.path().resolve("broker-" + brokerId);
+        return brokers.directory(brokerId);
     }
 
     Client client() {
@@ -65,7 +52,8 @@ final class BenchmarkCluster implements AutoCloseable {
 
     /** Creates a topic with one partition whose records commit only when every broker has them. */
     void createTopic(String topic) {
-        List<Integer> replicas = brokers.stream().map(Broker::brokerId).toList();
+        List<Integer> replicas =
+                brokers.running().stream().map(Broker::brokerId).toList();
         client.admin()
                 .createTopic(NewTopic.builder(topic)
                         .assignment(List.of(replicas))
@@ -84,7 +72,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     void readMetrics() {
-        brokers.forEach(Broker::metrics);
+        brokers.running().forEach(Broker::metrics);
         client.metrics();
     }
 
@@ -101,10 +89,7 @@ final class BenchmarkCluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         client.close();
-        // A clean shutdown would move leaders and fsync every log, only for the data to be deleted.
-        brokers.forEach(Broker::abort);
-        sessions.forEach(Coordination::close);
-        store.close();
+        brokers.close();
         directory.delete();
     }
 }

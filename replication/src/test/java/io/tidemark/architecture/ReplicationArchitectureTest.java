@@ -97,6 +97,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.coordination.local..",
                     "org.apache.zookeeper..",
                     "io.etcd..",
+                    "io.tidemark.fixture..",
                     "io.tidemark.tools..",
                     "io.tidemark.jmh..");
 

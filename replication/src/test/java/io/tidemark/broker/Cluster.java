@@ -10,6 +10,7 @@ import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
@@ -28,7 +29,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 import org.agrona.CloseHelper;
 import org.junit.jupiter.api.condition.OS;
 
-/** Real brokers in this JVM, each with its own client of one in-memory coordination service. */
+/** {@link LocalBrokers} with fixed ports and settings for tests, and access to their metadata. */
 final class Cluster implements AutoCloseable {
     /** For tests in which a session must expire by itself. A stall of this length fences a healthy broker too. */
     static final Duration SHORT_TTL = Duration.ofSeconds(2);
@@ -46,12 +46,8 @@ final class Cluster implements AutoCloseable {
     private static final long DEADLINE_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    private final Path root;
-    private final LocalStore store = LocalStore.create();
-    private final Coordination observer =
-            store.connect(CoordinationConfig.builder().clientName("observer").build());
-    private final Map<Integer, Broker> brokers = new TreeMap<>();
-    private final Map<Integer, Coordination> clients = new HashMap<>();
+    private final LocalBrokers brokers;
+    private final Coordination observer;
     private final Map<Integer, Socket> reservedPorts = new HashMap<>();
     private final Map<Integer, Long> abortedSessions = new HashMap<>();
     private Duration sessionTtl = Duration.ofMinutes(1);
@@ -62,11 +58,13 @@ final class Cluster implements AutoCloseable {
     private UnaryOperator<TimestampConfig> timestamps = UnaryOperator.identity();
 
     Cluster(Path root) {
-        this.root = root;
+        brokers = new LocalBrokers(root);
+        observer = store().connect(
+                        CoordinationConfig.builder().clientName("observer").build());
     }
 
     LocalStore store() {
-        return store;
+        return brokers.store();
     }
 
     /** Sets the session TTL of brokers started later. */
@@ -115,17 +113,8 @@ final class Cluster implements AutoCloseable {
         // A departure that a broker has not seen yet would make up for this arrival in its count.
         awaitBrokersKnown();
         boolean isFirst = registrations().entries().isEmpty();
-        Coordination client = store.connect(CoordinationConfig.builder()
-                .clientName("client-" + id)
-                .operationTimeout(operationTimeout)
-                .build());
-        try {
-            brokers.put(id, Broker.start(settings.apply(config(id)).build(), client));
-        } catch (RuntimeException failed) {
-            client.close();
-            throw failed;
-        }
-        clients.put(id, client);
+        brokers.start(
+                settings.apply(config(id)).build(), CoordinationConfig.builder().operationTimeout(operationTimeout));
         if (isFirst) {
             await("a controller", () -> !controller().isNone());
         }
@@ -137,7 +126,7 @@ final class Cluster implements AutoCloseable {
     void awaitBrokersKnown() {
         await("every broker knows the others", () -> {
             int registered = registrations().entries().size();
-            return brokers.values().stream()
+            return brokers.running().stream()
                     .flatMap(broker -> new Series(broker::metrics).find("brokers.registered").stream())
                     .allMatch(known -> known.value() == registered);
         });
@@ -147,7 +136,7 @@ final class Cluster implements AutoCloseable {
     void awaitLeaderships(int count) {
         await(count + " leaderships", () -> {
             int led = 0;
-            for (Broker broker : brokers.values()) {
+            for (Broker broker : brokers.running()) {
                 led += broker.leaderships().size();
             }
             return led == count;
@@ -180,14 +169,11 @@ final class Cluster implements AutoCloseable {
     }
 
     Path directory(int id) {
-        return root.resolve("broker-" + id);
+        return brokers.directory(id);
     }
 
     BrokerConfig.Builder config(int id) {
-        return BrokerConfig.builder()
-                .brokerId(id)
-                .dataDirectory(root.resolve("broker-" + id))
-                .coordination("local:")
+        return brokers.config(id)
                 .port(port(id))
                 .lanes(lanes)
                 .sessionTtl(sessionTtl)
@@ -205,56 +191,38 @@ final class Cluster implements AutoCloseable {
     }
 
     Broker broker(int id) {
-        Broker broker = brokers.get(id);
-        if (broker == null) {
-            throw new AssertionError("broker is not running: id=" + id + ", running=" + brokers.keySet());
-        }
-        return broker;
+        return brokers.broker(id);
     }
 
     Collection<Broker> running() {
-        return brokers.values();
+        return brokers.running();
     }
 
     /** Returns the bootstrap list of the running brokers. */
     String addresses() {
-        return brokers.values().stream().map(Broker::address).collect(Collectors.joining(","));
+        return brokers.running().stream().map(Broker::address).collect(Collectors.joining(","));
     }
 
     Coordination clientOf(int id) {
-        Coordination client = clients.get(id);
-        if (client == null) {
-            throw new AssertionError("broker has no client: id=" + id);
-        }
-        return client;
+        return brokers.clientOf(id);
     }
 
     /** Stops a broker as if its process had died: its session lasts until its TTL or {@link #expireSession}. */
     void abort(int id) {
-        Broker broker = broker(id);
-        brokers.remove(id);
         read(MetadataKeys.brokerId(id))
                 .ifPresent(
                         entry -> abortedSessions.put(id, entry.ownerSessionId().orElseThrow()));
-        broker.abort();
-        // A crashed process renews no session and receives no events.
-        store.faults().partition(clientOf(id));
+        brokers.crash(id);
     }
 
     /** Ends the session that an aborted broker left behind, as its TTL would, and waits until the others know. */
     void expireSession(int id) {
-        store.faults().expireSession(Objects.requireNonNull(abortedSessions.remove(id), "no aborted session"));
+        store().faults().expireSession(Objects.requireNonNull(abortedSessions.remove(id), "no aborted session"));
         awaitBrokersKnown();
     }
 
     void close(int id) {
-        Broker broker = broker(id);
-        brokers.remove(id);
-        broker.close();
-        Coordination client = clients.remove(id);
-        if (client != null) {
-            client.close();
-        }
+        brokers.stop(id);
     }
 
     /** Returns the stored partition states of a topic. */
@@ -317,11 +285,9 @@ final class Cluster implements AutoCloseable {
 
     @Override
     public void close() {
-        brokers.values().forEach(Broker::close);
-        brokers.clear();
-        clients.values().forEach(Coordination::close);
+        brokers.stopAll();
         observer.close();
-        store.close();
+        brokers.close();
         CloseHelper.closeAll(reservedPorts.values());
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.jmh.cluster;
 
+import io.tidemark.fixture.LinkProxy;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +21,8 @@ final class Site {
     }
 
     private static final Duration ROUND_TRIP = Duration.ofMillis(10);
+    private static final LinkProxy.Link DISTANT_LINK =
+            new LinkProxy.Link(() -> true, () -> true, ROUND_TRIP.dividedBy(2));
 
     private final Path directory;
     private final Kind kind;
@@ -35,7 +38,8 @@ final class Site {
         for (int id = 0; id < Startup.NODES; id++) {
             advertisedPorts[id] = kind == Kind.DISTANT ? free[Startup.NODES + 1 + id] : ports[id];
             if (kind == Kind.DISTANT) {
-                DelayProxy.start(advertisedPorts[id], ports[id], ROUND_TRIP.dividedBy(2));
+                // Runs until the JVM ends.
+                new LinkProxy(advertisedPorts[id], ports[id], 0, prefix -> DISTANT_LINK).listen();
             }
         }
         if (kind == Kind.SLOW_DISK) {

@@ -272,7 +272,7 @@ final class PackagingIT {
         "replication, io/tidemark/security/internal/DevelopmentCa.class"
     })
     void shouldKeepFixturesOutOfTheLibraryJar(String module, String fixture) throws IOException {
-        Pattern testSupport = Pattern.compile("io/tidemark/log/io/fake|DevelopmentCa|org/bouncycastle");
+        Pattern testSupport = Pattern.compile("io/tidemark/(log/io/fake|fixture/)|DevelopmentCa|org/bouncycastle");
         try (ZipFile library = jar(module, "");
                 ZipFile fixtures = jar(module, "-fixtures")) {
             assertNotNull(fixtures.getEntry(fixture));

@@ -1,8 +1,9 @@
 package io.tidemark.tools.cluster;
 
+import io.tidemark.fixture.LinkProxy;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.CommandFailure;
-import io.tidemark.tools.system.LinkProxy;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +36,11 @@ public final class Server {
     }
 
     public void start() {
-        proxies.forEach(LinkProxy::listen);
+        try {
+            proxies.forEach(LinkProxy::listen);
+        } catch (UncheckedIOException e) {
+            throw new CommandFailure(String.valueOf(e.getMessage()), e);
+        }
         running = starter.get();
     }
 

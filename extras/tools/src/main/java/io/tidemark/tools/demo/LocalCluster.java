@@ -4,7 +4,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
-import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
@@ -14,32 +14,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
-/**
- * In-process brokers that share an in-memory coordination store. A kill partitions the broker from the store, so that
- * its session expires, and calls {@link Broker#abort}, which resets connections and flushes nothing.
- */
+/** The demo's brokers in this process. A killed broker keeps its session until the TTL, as a dead process does. */
 final class LocalCluster implements Cluster {
     private final Path directory;
     private final ProgressPrinter printer;
-    private final LocalStore store = LocalStore.create();
+    private final LocalBrokers local;
     private final Map<Integer, Integer> ports;
-    private final Map<Integer, Running> running = new ConcurrentSkipListMap<>();
-    private final Queue<Coordination> dead = new ConcurrentLinkedQueue<>();
     private volatile boolean isDestroyed;
     private IntFunction<Map<String, String>> security = broker -> Map.of();
-
-    private record Running(Broker broker, Coordination coordination) {}
 
     LocalCluster(Path directory, int count, RandomGenerator random, ProgressPrinter printer) {
         this.directory = directory;
         this.printer = printer;
+        this.local = new LocalBrokers(directory);
         this.ports = Ports.forBrokers(count, random);
     }
 
@@ -57,23 +48,16 @@ final class LocalCluster implements Cluster {
             throw new CommandFailure("cannot start broker " + broker + ": the demo is shutting down");
         }
         int port = Objects.requireNonNull(ports.get(broker));
-        Coordination coordination = store.connect(CoordinationConfig.builder()
-                .clientName("broker-" + broker + "-coordination")
-                .build());
         Properties settings = new Properties();
         settings.putAll(security.apply(broker));
-        Broker started = Broker.start(
-                BrokerConfig.builder()
-                        .brokerId(broker)
-                        .dataDirectory(dataDirectory(broker))
-                        .coordination("local:")
+        local.start(
+                local.config(broker)
                         .host("127.0.0.1")
                         .port(port)
                         .memoryBytes(BrokerConfig.memoryBytesForOneOf(ports.size()))
                         .security(SecurityConfig.from(settings))
                         .build(),
-                coordination);
-        running.put(broker, new Running(started, coordination));
+                CoordinationConfig.builder());
     }
 
     @Override
@@ -88,24 +72,22 @@ final class LocalCluster implements Cluster {
 
     @Override
     public Coordination openCoordination() {
-        return store.connect(
-                CoordinationConfig.builder().clientName("demo-coordination").build());
+        return local.store()
+                .connect(CoordinationConfig.builder()
+                        .clientName("demo-coordination")
+                        .build());
     }
 
     @Override
     public void kill(int broker) {
-        Running killed = running.remove(broker);
-        if (killed != null) {
-            // Without the partition, an aborted broker's session would still be renewed.
-            store.faults().partition(killed.coordination());
-            killed.broker().abort();
-            dead.add(killed.coordination());
+        if (local.isRunning(broker)) {
+            local.crash(broker);
         }
     }
 
     @Override
     public boolean isAlive(int broker) {
-        return running.containsKey(broker);
+        return local.isRunning(broker);
     }
 
     @Override
@@ -115,41 +97,29 @@ final class LocalCluster implements Cluster {
 
     @Override
     public Path dataDirectory(int broker) {
-        return directory.resolve("broker-" + broker);
+        return local.directory(broker);
     }
 
     @Override
     public String diagnostics() {
-        return "running brokers=" + running.keySet();
+        return "running brokers="
+                + local.running().stream().map(Broker::brokerId).toList();
     }
 
     @Override
     public void closeBrokers() {
-        running.values().forEach(one -> {
-            one.broker().close();
-            one.coordination().close();
-        });
-        running.clear();
+        local.stopAll();
     }
 
     @Override
     public void destroy() {
         isDestroyed = true;
-        running.values().forEach(one -> one.broker().abort());
+        local.running().forEach(Broker::abort);
     }
 
     @Override
     public void close() {
         isDestroyed = true;
-        running.values().forEach(one -> {
-            one.broker().abort();
-            one.coordination().close();
-        });
-        running.clear();
-        for (Coordination client = dead.poll(); client != null; client = dead.poll()) {
-            store.faults().heal(client);
-            client.close();
-        }
-        store.close();
+        local.close();
     }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.tools.soak;
 
-import io.tidemark.tools.system.LinkProxy;
+import io.tidemark.fixture.LinkProxy;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Ports;
 import java.net.InetAddress;

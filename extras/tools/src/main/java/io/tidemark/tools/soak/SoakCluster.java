@@ -2,12 +2,12 @@ package io.tidemark.tools.soak;
 
 import io.tidemark.client.Client;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.fixture.LinkProxy;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.Directories;
-import io.tidemark.tools.system.LinkProxy;
 import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.ResourceUsage;

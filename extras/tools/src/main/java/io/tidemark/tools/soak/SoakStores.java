@@ -1,12 +1,12 @@
 package io.tidemark.tools.soak;
 
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.fixture.LinkProxy;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationOptions;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
-import io.tidemark.tools.system.LinkProxy;
 import io.tidemark.tools.system.Machine;
 import java.time.Duration;
 import java.util.ArrayList;

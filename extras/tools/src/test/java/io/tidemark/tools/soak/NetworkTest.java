@@ -6,15 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.tools.system.LinkProxy;
+import io.tidemark.fixture.LinkProxy;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -49,6 +53,30 @@ class NetworkTest {
 
                 isOpen.set(true);
                 assertArrayEquals(new byte[] {7}, client.getInputStream().readAllBytes());
+            }
+        }
+    }
+
+    @Test
+    void shouldForwardEveryByteOfADelayedLinkBeforeItsEnd() throws IOException {
+        byte[] sent = new byte[3 << 20];
+        new Random(1).nextBytes(sent);
+        LinkProxy.Link link = new LinkProxy.Link(() -> true, () -> true, Duration.ofMillis(5));
+        try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK);
+                LinkProxy proxy = new LinkProxy(network.newPort(), server.getLocalPort(), 0, prefix -> link)) {
+            proxy.listen();
+            try (Socket client = new Socket(LOOPBACK, proxy.port());
+                    Socket target = server.accept()) {
+                CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
+                    try {
+                        client.getOutputStream().write(sent);
+                        client.shutdownOutput();
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                });
+                assertArrayEquals(sent, target.getInputStream().readAllBytes());
+                writer.join();
             }
         }
     }
