@@ -15,6 +15,7 @@ import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.tail.TailWindow;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
 
@@ -119,6 +120,12 @@ public final class LogTail extends TailLoop implements AutoCloseable {
         window.shrink();
         position.reset(offset, segments.view().generation(), progress.safeBelowAt(offset));
         guard.leave();
+    }
+
+    // Declared again, because the bridge that javac would generate has no generic signature.
+    @Override
+    public Optional<LogRecord> next(Duration timeout) throws InterruptedException {
+        return super.next(timeout);
     }
 
     /** Returns the next offset to read. After a truncation below it, that is the log end which the truncation left. */

@@ -7,6 +7,7 @@ import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.segment.Segment;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -69,6 +70,12 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
         } finally {
             guard.leave();
         }
+    }
+
+    // Declared again, because the bridge that javac would generate has no generic signature.
+    @Override
+    public Optional<LogRecord> next(Duration timeout) throws InterruptedException {
+        return super.next(timeout);
     }
 
     /** Returns the next offset to read. Once a truncation below it was reported, that is the log end which it left. */
