@@ -74,7 +74,10 @@ class ProtocolDocumentTest {
         String text = Files.readString(PROTOCOL);
         assertEquals(named(RULE, text), named(ROW, text));
         for (MatchResult row : in(ROW, text)) {
-            assertTrue(MUTANT.matcher(row.group(2)).find() || TEST.matcher(row.group(2)).find(), row.group());
+            assertTrue(
+                    MUTANT.matcher(row.group(2)).find()
+                            || TEST.matcher(row.group(2)).find(),
+                    row.group());
         }
     }
 
