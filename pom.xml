@@ -877,6 +877,9 @@
     <profile>
       <!-- ./verify -Pcoverage writes target/site/jacoco in each module, from the test JVMs of all modules so far. -->
       <id>coverage</id>
+      <properties>
+        <argLine>-Dtidemark.coverage=true</argLine>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Appends, scans and idle maintenance cycles do not allocate. */
@@ -168,6 +169,7 @@ class AllocationTest {
 
     // The cycle checks retention, recovery points and closed segments, but finds no work.
     @Test
+    @DisabledIfSystemProperty(named = "tidemark.coverage", matches = "true", disabledReason = "needs escape analysis")
     void shouldMaintainAnIdleStoreWithoutGarbage() {
         final LogStoreConfig settings = LogStoreConfig.builder()
                 .retentionInterval(Duration.ZERO)
