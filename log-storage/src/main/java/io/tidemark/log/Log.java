@@ -14,6 +14,7 @@ import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.store.MaintenanceReminder;
 import io.tidemark.log.store.StoreSalvage;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.write.GuardedWrites;
@@ -77,8 +78,10 @@ public final class Log implements AutoCloseable {
     private final WriterGuard ownership;
     private final LogProducers producers;
 
-    private @Nullable StandaloneLogRunner own;
     private @Nullable LogPositions positions;
+    private @Nullable MaintenanceReminder reminder;
+    /** Whether the store exists only for this log. */
+    private boolean ownsStore;
 
     Log(OpenLog core, LogStore store) {
         this.core = core;
@@ -106,8 +109,8 @@ public final class Log implements AutoCloseable {
 
     /**
      * Opens or creates a standalone log with its {@linkplain LogConfig stored settings}, and defaults for the rest. Any
-     * thread may append, and a background thread runs maintenance. The directory is locked against other processes and
-     * other users in this JVM. Closing the log stops the thread and releases the lock.
+     * thread may append, and the {@linkplain LogRuntime threads that all logs share} run maintenance. Until the log is
+     * closed, the directory is locked against other processes and other users in this JVM.
      *
      * @param dir the data directory, created when it is missing
      * @return the log
@@ -128,7 +131,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the directory is in use, cannot be read or is corrupt
      */
     public static Log openSingleWriter(Path dir, LogConfig config) {
-        return StandaloneLogRunner.openStandalone(dir, config, LogStoreConfig.defaults(), false);
+        return StandaloneLogs.open(LogRuntime.shared(), dir, config, LogStoreConfig.defaults(), false);
     }
 
     /**
@@ -141,7 +144,11 @@ public final class Log implements AutoCloseable {
     @Deprecated
     @SuppressWarnings("InlineMeSuggester")
     public static Log open(Path dir, LogConfig config) {
-        return StandaloneLogRunner.openWithReminder(dir, config);
+        final Log log = openSingleWriter(dir, config);
+        if (MaintenanceReminder.needsMaintenance(log.config())) {
+            log.reminder = new MaintenanceReminder(LogRuntime.shared().scheduler(), dir);
+        }
+        return log;
     }
 
     /** Like {@link #open(Path)}, with the given settings: any thread may append, and maintenance is automatic. */
@@ -149,9 +156,12 @@ public final class Log implements AutoCloseable {
         return openShared(dir, config, LogStoreConfig.defaults());
     }
 
-    /** Like {@link #openShared(Path, LogConfig)}, with store settings such as the time between retention checks. */
+    /**
+     * Like {@link #openShared(Path, LogConfig)}, with store settings such as the time between retention checks. A log with
+     * other memory limits than the defaults has those to itself; a {@link LogRuntime} shares them.
+     */
     public static Log openShared(Path dir, LogConfig config, LogStoreConfig storeConfig) {
-        return StandaloneLogRunner.openStandalone(dir, config, storeConfig, true);
+        return StandaloneLogs.open(LogRuntime.shared(), dir, config, storeConfig, true);
     }
 
     /**
@@ -202,21 +212,31 @@ public final class Log implements AutoCloseable {
         return StoreSalvage.run(new SystemFileSystem(), dir, false, progress);
     }
 
-    void own(StandaloneLogRunner maintenance) {
+    void openPositions() {
         positions = new LogPositions(core.owners(), core);
         lowerPositions();
-        own = maintenance;
+    }
+
+    void ownStore() {
+        ownsStore = true;
+    }
+
+    /** Waits for a commit in progress, which must not outlast the directory lock. The log is closed. */
+    void closePositions() {
+        if (positions != null) {
+            positions.close();
+        }
     }
 
     /**
-     * Returns the named, durable reader positions of a standalone log.
+     * Returns the named, durable reader positions of a standalone log, or of one from {@link LogStore#openShared}.
      *
-     * @throws IllegalStateException if the log was opened from a {@link LogStore}
+     * @throws IllegalStateException for other logs
      */
     public LogPositions positions() {
         if (positions == null) {
-            throw new IllegalStateException(
-                    "only a standalone log has positions: log=" + partition() + "; use Log.open");
+            throw new IllegalStateException("only a standalone log has positions: log=" + partition()
+                    + "; use Log.open or LogStore.openShared");
         }
         return positions;
     }
@@ -280,7 +300,7 @@ public final class Log implements AutoCloseable {
 
     /**
      * Adds a listener that is called once if the log {@linkplain #isFailed() fails}, or has failed already. It is
-     * called by the log's maintenance thread, or else by the next {@code maintain()}, unless the log is closed first.
+     * called by a maintenance thread, or else by the next {@code maintain()}, unless the log is closed first.
      * It may close the log. What it throws is logged.
      *
      * @param listener receives the failure
@@ -788,8 +808,10 @@ public final class Log implements AutoCloseable {
      * @return the number of work items completed
      */
     public int maintain() {
-        final StandaloneLogRunner alone = own;
-        return alone == null ? 0 : alone.maintain();
+        if (reminder != null) {
+            reminder.onMaintenance();
+        }
+        return ownsStore ? store.maintain() : 0;
     }
 
     /**
@@ -806,28 +828,37 @@ public final class Log implements AutoCloseable {
             return;
         }
         Headroom.requireStack();
-        final StandaloneLogRunner alone = own;
-        if (alone == null) {
-            core.close();
+        if (reminder != null) {
+            reminder.close();
+        }
+        if (!ownsStore) {
+            closeLog();
             return;
         }
-        alone.stop();
+        store.stopMaintenance();
         Headroom.awaitHeap();
         try {
-            core.close();
+            closeLog();
         } catch (final RuntimeException | Error e) {
             try {
-                closeStore(alone);
+                store.close();
             } catch (final StorageException suppressed) {
                 e.addSuppressed(suppressed);
             }
             throw e;
         }
-        closeStore(alone);
+        store.close();
     }
 
-    private void closeStore(StandaloneLogRunner alone) {
-        positions().close();
-        alone.closeStore();
+    void closeLog() {
+        try {
+            store.catchUp(core);
+        } finally {
+            try {
+                core.close();
+            } finally {
+                closePositions();
+            }
+        }
     }
 }

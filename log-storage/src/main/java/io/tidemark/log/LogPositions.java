@@ -15,6 +15,7 @@ import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.tail.ReaderStarts;
 import io.tidemark.log.thread.Headroom;
@@ -29,7 +30,7 @@ import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
 /**
- * The named, durable reader positions of a standalone log; see {@link Log#positions()}. A position is the next offset
+ * The named, durable reader positions of a log; see {@link Log#positions()}. A position is the next offset
  * to read. Positions do not delay retention, and a truncation lowers those above the new log end. Thread-safe.
  *
  * <p>A name has 1 to 249 characters from {@code A-Z a-z 0-9 . _ -}. Methods throw {@link StorageException} if the
@@ -62,7 +63,8 @@ public final class LogPositions {
         flusher = log.flusher();
         this.log = log;
 
-        directory = context.files().directory().resolveSibling("");
+        directory =
+                DirectoryLayout.positionsOf(context.partition(), context.files().directory());
         file = new PositionsFile(context.files().fileSystem(), directory);
         starts = new ReaderStarts(owners);
 

@@ -6,10 +6,12 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.io.internal.DirectoryOwnership;
+import io.tidemark.log.io.internal.Disks;
 import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.runtime.Turns;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.MappingCache;
@@ -23,6 +25,8 @@ import io.tidemark.log.store.LogRemoval;
 import io.tidemark.log.store.LogUse;
 import io.tidemark.log.store.OpenLogs;
 import io.tidemark.log.store.OpenWriters;
+import io.tidemark.log.store.StoreAgent;
+import io.tidemark.log.store.StoreBudgets;
 import io.tidemark.log.store.StoreCleaner;
 import io.tidemark.log.store.StoreListeners;
 import io.tidemark.log.store.StoreLock;
@@ -57,10 +61,12 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A data directory that holds many logs, locked against other processes and other stores in this JVM. It starts no
- * thread: call {@link #maintain()} regularly to run retention, compaction and checkpoints.
+ * A data directory that holds many logs, locked against other processes and other stores in this JVM. Unless
+ * you use {@link #openShared}, it starts no thread: call {@link #maintain()} regularly to run retention, compaction and
+ * checkpoints.
  *
  * <pre>{@code
  * try (LogStore store = LogStore.open(Path.of("data"), LogStoreConfig.defaults())) {
@@ -80,6 +86,7 @@ import org.agrona.concurrent.SystemNanoClock;
  */
 public final class LogStore implements AutoCloseable {
 
+    private final Host host;
     private final Path directory;
     private final FileSystem fileSystem;
     private final DirectoryOwnership lock;
@@ -109,24 +116,29 @@ public final class LogStore implements AutoCloseable {
     /** Whether a thread has begun to release the directory. Guarded by {@code maintenanceLock}. */
     private boolean isReleased;
 
-    private LogStore(
-            Path directory,
-            LogStoreConfig config,
-            StoreFileSystem fileSystem,
+    private volatile @Nullable StoreAgent agent;
+
+    /** What a store takes from its process. */
+    record Host(
+            FileSystem fileSystem,
             EpochClock epochClock,
             NanoClock nanoClock,
-            DirectoryOwnership lock)
+            LogRuntime runtime,
+            StoreBudgets budgets) {}
+
+    private LogStore(
+            Path directory, LogStoreConfig config, StoreFileSystem fileSystem, Host host, DirectoryOwnership lock)
             throws IOException {
+        this.host = host;
         this.directory = directory;
         this.fileSystem = fileSystem;
         this.lock = lock;
         this.reserveFiles = fileSystem.reserve();
-        final MappingCache cache =
-                new MappingCache(config.mappingsMax(), config.indexMemoryBytes(), fileSystem.canMap(directory));
+        final MappingCache cache = host.budgets().cache(fileSystem.canMap(directory));
         this.directories = new LogDirectories(fileSystem, directory);
         this.reserve = new DiskReserve(fileSystem, directory, config.reserveOn(fileSystem, directory));
         this.storeMetadata = new StoreMetadata(
-                fileSystem, directory, config.checkpointInterval().toNanos(), epochClock, nanoClock);
+                fileSystem, directory, config.checkpointInterval().toNanos(), host.epochClock(), host.nanoClock());
         this.clock = storeMetadata.clock();
         this.incarnations = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config, fileSystem);
@@ -138,11 +150,12 @@ public final class LogStore implements AutoCloseable {
                 reserve,
                 clock,
                 lock,
-                config.checkpointInterval().toMillis());
+                config.checkpointInterval().toMillis(),
+                host.budgets().builders());
         this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context, listeners);
-        this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
-        this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
-        this.memory = new StoreMemory(cache, config.segmentMemoryBytes(), directory);
+        this.removal = new LogRemoval(directories, storeMetadata, cleanup, host.nanoClock());
+        this.scrubber = new StoreScrubber(config.scrubInterval(), host.budgets(), clock.nowMs());
+        this.memory = new StoreMemory(cache, host.budgets(), directory);
         this.maintenance = new StoreMaintenance(context, writers, config, storeMetadata, removal, scrubber);
     }
 
@@ -174,22 +187,23 @@ public final class LogStore implements AutoCloseable {
      */
     public static LogStore open(
             Path dir, LogStoreConfig config, FileSystem fileSystem, EpochClock epochClock, NanoClock nanoClock) {
-        Objects.requireNonNull(dir, "dir");
         Objects.requireNonNull(config, "config");
         Objects.requireNonNull(fileSystem, "fileSystem");
         Objects.requireNonNull(epochClock, "epochClock");
         Objects.requireNonNull(nanoClock, "nanoClock");
+        return open(
+                dir,
+                config,
+                new Host(fileSystem, epochClock, nanoClock, LogRuntime.shared(), new StoreBudgets(config)));
+    }
+
+    static LogStore open(Path dir, LogStoreConfig config, Host host) {
+        Objects.requireNonNull(dir, "dir");
         JvmFlags.require();
-        final FileSystem files = WindowsFileSystem.adapt(fileSystem);
+        final FileSystem files = WindowsFileSystem.adapt(host.fileSystem());
         final DirectoryOwnership lock = StoreLock.take(files, dir);
         try {
-            final LogStore store = new LogStore(
-                    dir,
-                    config,
-                    new StoreFileSystem(files, LogFile.RESERVE.in(dir), lock),
-                    epochClock,
-                    nanoClock,
-                    lock);
+            final LogStore store = new LogStore(dir, config, new StoreFileSystem(files, LogFile.RESERVE.in(dir), lock), host, lock);
             store.removal.cleanUpAtStartup();
             return store;
         } catch (final IOException | StorageException e) {
@@ -228,14 +242,84 @@ public final class LogStore implements AutoCloseable {
         return LogDirectories.failed(what, directory, cause);
     }
 
-    /** Opens or creates the log of a standalone store. Records without a topic id become part of a new topic. */
-    Log openStandalone(LogConfig config, boolean isShared) {
-        final TopicPartition tp = DirectoryLayout.STANDALONE;
-        final UUID topicId = topicIdOf(tp).orElseGet(() -> assignTopicId(tp));
-        final OpenLog log = openLog(tp, topicId, config, new LogUse(() -> Long.MAX_VALUE, isShared, true), true, false);
-        final Log handle = handleOf(log);
-        reserveFiles.keep(handle.sizeBytes());
-        return handle;
+    /**
+     * Opens or creates a named log that behaves like one from {@link Log#openShared(Path, LogConfig)}: any thread may
+     * append, and it has {@linkplain Log#positions() positions}. From the first call on, the threads of the store's {@link
+     * LogRuntime} run {@link #maintain()}.
+     *
+     * @param name a valid topic name; the log is partition 0 of that topic
+     * @param config settings; the log keeps the {@linkplain LogConfig stored ones} that this does not set
+     * @return the log, which its own {@code close} or the store's closes
+     * @throws IllegalStateException if it is open
+     * @throws CorruptLogException if flushed records are corrupt or missing; see {@link Log#salvage}
+     * @throws StorageException if an I/O error occurs
+     */
+    public Log openShared(String name, LogConfig config) {
+        return openStandalone(new TopicPartition(name, 0), config, true);
+    }
+
+    /** Opens or creates a log with positions. Records without a topic id become part of a new topic. */
+    Log openStandalone(TopicPartition tp, LogConfig config, boolean isShared) {
+        Objects.requireNonNull(config, "config");
+        final Log log = handleOf(exclusively(
+                tp,
+                () -> load(
+                        tp,
+                        topicIdOf(tp).orElseGet(() -> assignTopicId(tp)),
+                        config,
+                        new LogUse(() -> Long.MAX_VALUE, isShared, true),
+                        true,
+                        false)));
+        try {
+            reserveFiles.keep(log.sizeBytes());
+            log.openPositions();
+            if (isShared) {
+                startMaintenance().wake();
+            }
+            return log;
+        } catch (final RuntimeException | Error e) {
+            closeAfter(e, log.core());
+            throw e;
+        }
+    }
+
+    private StoreAgent startMaintenance() {
+        final StoreAgent known = agent;
+        if (known != null) {
+            return known;
+        }
+        synchronized (maintenanceLock) {
+            requireOpen();
+            if (agent == null) {
+                final Object disk = Disks.of(host.fileSystem(), directory);
+                final StoreAgent created = new StoreAgent(
+                        host.runtime().scheduler(), disk, logs, maintenance, listeners.failureListeners(), this::cycle);
+                agent = created;
+                cleaner.takeTurns(host.runtime().turns().newTicket(disk, created::wake));
+                created.start();
+            }
+            return Objects.requireNonNull(agent);
+        }
+    }
+
+    void stopMaintenance() {
+        final StoreAgent started = agent;
+        if (started != null && Thread.holdsLock(maintenanceLock)) {
+            started.stopLater();
+        } else if (started != null) {
+            started.stop();
+        }
+    }
+
+    /** Compacts what a shared log has inherited from earlier runs, before it is closed. */
+    void catchUp(OpenLog log) {
+        if (log.isShared() && log.config().cleanupPolicy().compacts()) {
+            synchronized (maintenanceLock) {
+                if (log.owners().status().isUsable()) {
+                    cleaner.catchUp(log, clock.nowMs());
+                }
+            }
+        }
     }
 
     private UUID assignTopicId(TopicPartition tp) {
@@ -252,6 +336,7 @@ public final class LogStore implements AutoCloseable {
 
     void onFailure(OpenLog log, Consumer<StorageException> listener) {
         listeners.failureListeners().add(log, listener);
+        log.owners().status().changed().set();
     }
 
     UUID newId() {
@@ -330,6 +415,11 @@ public final class LogStore implements AutoCloseable {
         Objects.requireNonNull(topicId, "topicId");
         Objects.requireNonNull(config, "config");
         Objects.requireNonNull(use.retentionLimit(), "retentionLimit");
+        return exclusively(tp, () -> load(tp, topicId, config, use, storesSettings, isReplica));
+    }
+
+    /** Opens a log while no other thread opens or removes it, or closes the store. */
+    private OpenLog exclusively(TopicPartition tp, Supplier<OpenLog> opener) {
         requireOpen();
         Headroom.requireStack();
         if (!busy.add(tp)) {
@@ -341,6 +431,16 @@ public final class LogStore implements AutoCloseable {
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
+            return opener.get();
+        } finally {
+            opening.readLock().unlock();
+            busy.remove(tp);
+        }
+    }
+
+    private OpenLog load(
+            TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings, boolean isReplica) {
+        try {
             final OpenLog log = loader.open(tp, topicId, config, use, isReplica);
             finishOpening(log, storesSettings);
             logs.add(log);
@@ -349,9 +449,6 @@ public final class LogStore implements AutoCloseable {
             return log;
         } catch (final IOException e) {
             throw failed("log cannot be opened: log=" + tp, e);
-        } finally {
-            opening.readLock().unlock();
-            busy.remove(tp);
         }
     }
 
@@ -359,16 +456,20 @@ public final class LogStore implements AutoCloseable {
         try {
             log.active().fileCheck().begin();
             if (storesSettings) {
-                log.storedSettings().open(!log.partition().equals(DirectoryLayout.STANDALONE));
+                log.storedSettings().open(!log.partition().equals(DirectoryLayout.STANDALONE) && !log.isShared());
             }
         } catch (final IOException | RuntimeException e) {
             storeMetadata.logOpened(log);
-            try {
-                log.close();
-            } catch (final StorageException suppressed) {
-                e.addSuppressed(suppressed);
-            }
+            closeAfter(e, log);
             throw e;
+        }
+    }
+
+    private static void closeAfter(Throwable failure, OpenLog log) {
+        try {
+            log.close();
+        } catch (final StorageException suppressed) {
+            failure.addSuppressed(suppressed);
         }
     }
 
@@ -566,7 +667,7 @@ public final class LogStore implements AutoCloseable {
         Headroom.requireStack();
         final OpenLog log = logs.get(tp);
         if (log != null) {
-            log.close();
+            handleOf(log).closeLog();
         }
     }
 
@@ -706,6 +807,10 @@ public final class LogStore implements AutoCloseable {
      */
     public int maintain() {
         listeners.failureListeners().run();
+        return cycle();
+    }
+
+    private int cycle() {
         synchronized (maintenanceLock) {
             clock.observe();
             reserveFiles.refill();
@@ -717,10 +822,19 @@ public final class LogStore implements AutoCloseable {
 
     /** Compacts a log on the calling thread, excluding other maintenance. */
     void compact(OpenLog log) {
-        synchronized (maintenanceLock) {
-            requireOpen();
-            clock.observe();
-            cleaner.compactNow(log);
+        final Turns.Ticket turn = host.runtime().turns().newTicket(Disks.of(host.fileSystem(), directory), () -> {});
+        try {
+            // Not under the lock, or the threads of the pass that has the turn could all be waiting for it.
+            if (log.owners().context().isStandalone()) {
+                turn.await();
+            }
+            synchronized (maintenanceLock) {
+                requireOpen();
+                clock.observe();
+                cleaner.compactNow(log);
+            }
+        } finally {
+            turn.release();
         }
     }
 
@@ -741,15 +855,21 @@ public final class LogStore implements AutoCloseable {
         Headroom.requireStack();
         closed = true;
         awaitOpenings();
-        synchronized (maintenanceLock) {
-            try (Closeable unused = lock) {
-                if (!isReleased) {
-                    isReleased = true;
-                    work.run();
+        try {
+            synchronized (maintenanceLock) {
+                try (Closeable unused = lock) {
+                    if (!isReleased) {
+                        isReleased = true;
+                        memory.close();
+                        work.run();
+                    }
+                } catch (final IOException e) {
+                    throw failed("lock cannot be released", e);
                 }
-            } catch (final IOException e) {
-                throw failed("lock cannot be released", e);
             }
+        } finally {
+
+            stopMaintenance();
         }
     }
 
@@ -767,7 +887,7 @@ public final class LogStore implements AutoCloseable {
         StorageException problem = null;
         for (final OpenLog log : logs.all()) {
             try {
-                log.close();
+                handleOf(log).closeLog();
             } catch (final StorageException e) {
                 problem = e;
             }

@@ -69,7 +69,7 @@ class ConcurrentCloseTest {
     @ValueSource(booleans = {false, true})
     void shouldWaitForTheFirstCloseOfALog(boolean isShared) throws Exception {
         final StalledFileSystem disk = stalledAt("tidemark.clean-stop");
-        final Log log = StandaloneLogRunner.openStandalone(open(disk.fileSystem()), LogConfig.defaults(), isShared);
+        final Log log = StandaloneLogs.open(open(disk.fileSystem()), LogConfig.defaults(), isShared);
         assertWaits(disk, log::close, log::close);
     }
 

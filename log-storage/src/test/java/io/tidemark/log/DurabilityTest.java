@@ -220,7 +220,7 @@ class DurabilityTest {
         final LogConfig config = small(LogDurability.FSYNCED).build();
         try (LogStore store = LogStore.open(
                 root, LogStoreConfig.defaults(), stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
-            final Log log = store.openStandalone(config, true);
+            final Log log = store.openShared("orders", config);
             for (int i = 0; i < 4; i++) {
                 append(log, 0, value(i));
             }
@@ -254,7 +254,7 @@ class DurabilityTest {
             assertEquals(4, log.logEndOffset());
             assertEquals(lines(0, 4), records(log, 0));
             log.close();
-            final Log again = store.openStandalone(config, true);
+            final Log again = store.openShared("orders", config);
             assertEquals(lines(0, 4), records(again, 0));
             for (int i = 4; i < 10; i++) {
                 assertEquals(i, append(again, 0, value(i)));

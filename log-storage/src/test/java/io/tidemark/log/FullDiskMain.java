@@ -57,7 +57,7 @@ final class FullDiskMain {
                 disk,
                 () -> nowNs.get() / 1_000_000,
                 nowNs::get);
-        return StandaloneLogRunner.openStandalone(store, CONFIG, false);
+        return StandaloneLogs.open(store, CONFIG, false);
     }
 
     private void fill() throws IOException {

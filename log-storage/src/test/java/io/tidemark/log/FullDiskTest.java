@@ -23,7 +23,7 @@ class FullDiskTest {
     void shouldDeleteWholeSegmentsFirstWithoutAReserve() throws IOException {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1 << 16).batchBytesMax(1 << 15).build();
-        try (Log log = StandaloneLogRunner.openStandalone(
+        try (Log log = StandaloneLogs.open(
                 LogStore.open(ROOT, LogStoreConfig.defaults(), disk, () -> 0, () -> 0), config, false)) {
             for (int i = 0; i < 30; i++) {
                 log.append(new byte[10_000]);

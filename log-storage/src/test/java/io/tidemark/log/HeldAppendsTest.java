@@ -31,7 +31,7 @@ class HeldAppendsTest {
     Path root;
 
     private Log openWithHeldAppends(Path directory, LogConfig config, boolean isShared) {
-        final Log log = StandaloneLogRunner.openStandalone(
+        final Log log = StandaloneLogs.open(
                 LogStore.open(directory, LogStoreConfig.defaults(), disk, () -> 0, nowNs::get), config, isShared);
         log.holdAppends();
         for (int i = 0; i < 10; i++) {

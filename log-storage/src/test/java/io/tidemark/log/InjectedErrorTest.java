@@ -69,7 +69,7 @@ class InjectedErrorTest {
                 .checkpointInterval(Duration.ZERO)
                 .retentionInterval(Duration.ZERO)
                 .build();
-        return injected.call(() -> StandaloneLogRunner.openStandalone(
+        return injected.call(() -> StandaloneLogs.open(
                 LogStore.open(directory, storeConfig, disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE),
                 config,
                 true));
@@ -103,20 +103,18 @@ class InjectedErrorTest {
         final FutureTask<Long> reader = startReader(log);
 
         final int step = 1 + random.nextInt(8);
-        final String thread = List.of(
-                        "maintenance", "flush", Thread.currentThread().getName())
-                .get((int) (seed % 3));
+        final String method = List.of("runCycle", "runFlushes", "writeRecords").get((int) (seed % 3));
         if (seed % 12 == 0) {
-            injected.arm(thread, step, error, 2);
+            injected.arm("maintenance", step, error, 2);
             await(injected::hasThrown);
         } else {
             final Call call = CALLS.get(random.nextInt(CALLS.size()));
             // The second one may hit the handler of the first.
             for (int i = 0; i < 2; i++) {
-                disk.failNth(call, file -> Thread.currentThread().getName().contains(thread), step, error);
+                disk.failNth(call, file -> isWithin(method), step, error);
             }
         }
-        write(log, policy);
+        writeRecords(log, policy);
         await(() -> log.isFailed() || (log.flushedOffset() == RECORDS && hasOnlyRetainedFiles(log, policy)));
         disk.heal();
 
@@ -133,6 +131,11 @@ class InjectedErrorTest {
         }
         assertThrows(ExecutionException.class, reader::get);
         assertIntact(flushed);
+    }
+
+    private static boolean isWithin(String method) {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals(method)));
     }
 
     /** Follows the log until it throws. */
@@ -154,7 +157,7 @@ class InjectedErrorTest {
         return reader;
     }
 
-    private void write(Log log, CleanupPolicy policy) {
+    private void writeRecords(Log log, CleanupPolicy policy) {
         while (log.logEndOffset() < RECORDS && !log.isFailed()) {
             final long offset = log.logEndOffset();
             try {
@@ -258,7 +261,7 @@ class InjectedErrorTest {
     @Test
     void shouldReleaseTheDirectoryAfterAnErrorAtAnyStepOfClose() throws Exception {
         for (int step = 1; !disk.isFaultPending(); step++) {
-            final Log log = StandaloneLogRunner.openStandalone(
+            final Log log = StandaloneLogs.open(
                     LogStore.open(
                             directory,
                             LogStoreConfig.defaults(),

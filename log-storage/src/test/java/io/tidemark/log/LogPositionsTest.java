@@ -83,7 +83,7 @@ class LogPositionsTest {
             final FaultyFileSystem disk = new FaultyFileSystem(new MemoryFileSystem(4096));
             final Path data = root.resolve("data");
             final LogStore store = store(disk, data);
-            final Log log = StandaloneLogRunner.openStandalone(store, SMALL, false);
+            final Log log = StandaloneLogs.open(store, SMALL, false);
             append(log, 2);
             log.positions().commit("a", 2);
             append(log, 8);
@@ -101,7 +101,7 @@ class LogPositionsTest {
             disk.writePowerFailureImage(data, image, step);
             disk.restartProcess();
             disk.reboot("next");
-            try (Log again = StandaloneLogRunner.openStandalone(store(disk, image), SMALL, false)) {
+            try (Log again = StandaloneLogs.open(store(disk, image), SMALL, false)) {
                 final long position = again.positions().committed("a").orElseThrow();
                 assertTrue(allowed.get(done).contains(position), "step=" + step + ", position=" + position);
                 assertTrue(position <= again.logEndOffset(), "step=" + step);

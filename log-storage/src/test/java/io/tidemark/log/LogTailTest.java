@@ -551,22 +551,4 @@ class LogTailTest {
             assertEquals(2, log.append(bytes("c")));
         }
     }
-
-    // The thread of a log used alone does the maintenance, and ends with the log.
-    @Test
-    void shouldMaintainItselfByAThreadOfItsOwn() {
-        final LogTail tail;
-        try (Log log = Log.open(directory)) {
-            tail = log.tail(0);
-            assertTrue(maintenanceThreads() >= 1);
-        }
-        tail.close();
-        assertEquals(0, maintenanceThreads());
-    }
-
-    private static long maintenanceThreads() {
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().equals("tidemark-log-maintenance"))
-                .count();
-    }
 }

@@ -38,7 +38,7 @@ class LostFilesTest {
     }
 
     private Log open(Path data, int records) {
-        final Log log = StandaloneLogRunner.openStandalone(openStore(data), CONFIG, false);
+        final Log log = StandaloneLogs.open(openStore(data), CONFIG, false);
         append(log, records);
         log.flush();
         return log;

@@ -54,7 +54,7 @@ class ReadOnlyLogTest {
         final Random random = new Random(seed);
         final FileSystem disk = new MemoryFileSystem(4096);
         final LogStore store = LogStore.open(root, LogStoreConfig.defaults(), disk, () -> 0, () -> 0);
-        try (Log log = StandaloneLogRunner.openStandalone(store, SMALL, false);
+        try (Log log = StandaloneLogs.open(store, SMALL, false);
                 LogSlice lease = new LogSlice();
                 ReadOnlyLog reader = new ReadOnlyLog(disk, root, () -> 0)) {
             for (int step = 0; step < 200; step++) {
@@ -89,7 +89,7 @@ class ReadOnlyLogTest {
         for (int step = 1; !isDone; step++) {
             final FileSystem memory = new MemoryFileSystem(4096);
             final FaultyFileSystem disk = new FaultyFileSystem(memory);
-            final Log log = StandaloneLogRunner.openStandalone(
+            final Log log = StandaloneLogs.open(
                     LogStore.open(root, LogStoreConfig.defaults(), disk, () -> 0, () -> 0), config, false);
             for (int i = 0; i <= 40; i++) {
                 log.append(new byte[] {(byte) (i % 10 == 0 ? i : -1)}, new byte[300]);

@@ -100,7 +100,7 @@ class ReaderModelTest {
 
     private void open() {
         store = LogStore.open(root, LogStoreConfig.defaults(), new SystemFileSystem(), () -> nowMs, this::nanoTime);
-        log = StandaloneLogRunner.openStandalone(store, config, false);
+        log = StandaloneLogs.open(store, config, false);
     }
 
     private long anyOffset() {

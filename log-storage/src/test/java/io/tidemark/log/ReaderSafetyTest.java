@@ -53,7 +53,7 @@ class ReaderSafetyTest {
     }
 
     private Log open(FileSystem disk, LogConfig config) {
-        return StandaloneLogRunner.openStandalone(
+        return StandaloneLogs.open(
                 LogStore.open(root, LogStoreConfig.defaults(), disk, () -> 0, () -> 0), config, false);
     }
 
@@ -108,7 +108,7 @@ class ReaderSafetyTest {
     @Test
     void shouldReportAMissingSegmentToEveryKindOfRead() throws IOException {
         final LogStore store = LogStore.open(root, LogStoreConfig.defaults());
-        append(StandaloneLogRunner.openStandalone(store, SMALL, false), 20);
+        append(StandaloneLogs.open(store, SMALL, false), 20);
         store.abandon();
         Files.delete(root.resolve("log-0/00000000000000000005.log"));
         try (Log log = open(new SystemFileSystem(), SMALL)) {
@@ -176,7 +176,7 @@ class ReaderSafetyTest {
     @Test
     void shouldDeliverFlushedRecordsAfterACrashAndToAnotherProcess() throws Exception {
         final LogStore store = LogStore.open(root, LogStoreConfig.defaults());
-        final Log crashed = StandaloneLogRunner.openStandalone(store, SMALL, false);
+        final Log crashed = StandaloneLogs.open(store, SMALL, false);
         append(crashed, 3);
         crashed.flush();
         store.abandon();

@@ -38,7 +38,7 @@ class ResourceShortageTest {
     private long nowMs = 1;
 
     private Log open(Path path, FileSystem files) {
-        return StandaloneLogRunner.openStandalone(
+        return StandaloneLogs.open(
                 LogStore.open(path, LogStoreConfig.defaults(), files, () -> nowMs, () -> nowMs * 1_000_000),
                 CONFIG,
                 false);

@@ -178,7 +178,7 @@ final class SampleLog {
     }
 
     static Log open(LogStore store, LogConfig config) {
-        return StandaloneLogRunner.openStandalone(store, config, false);
+        return StandaloneLogs.open(store, config, false);
     }
 
     static SalvageReport salvage(FileSystem disk, boolean isDryRun) {

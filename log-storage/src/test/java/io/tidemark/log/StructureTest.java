@@ -45,7 +45,7 @@ class StructureTest {
             "write tail",
             "read",
             "state",
-            "recovery readonly compaction integrity",
+            "recovery readonly compaction integrity runtime",
             "checkpoint",
             "segment",
             "layout",
@@ -64,7 +64,8 @@ class StructureTest {
             "LogProducers",
             "StoreLife",
             "MetadataCheckpoint",
-            "StandaloneLogRunner");
+            "StandaloneLogs",
+            "LogRuntime");
 
     /** The methods that change an owner's state, and the classes that may call them. */
     private static final Map<String, String> CALLERS = Map.ofEntries(

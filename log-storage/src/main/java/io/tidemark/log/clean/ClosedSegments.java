@@ -54,7 +54,7 @@ public final class ClosedSegments {
     }
 
     /** Starts scrubbing the next sealed segment, or returns null if there is none. */
-    public @Nullable SegmentScrubber scrub(long fromOffset, byte[] piece) {
+    public @Nullable SegmentScrubber scrub(long fromOffset) {
         final LogView view = segments.view();
         int number = view.floor(fromOffset);
         if (view.segment(number).baseOffset() < fromOffset) {
@@ -66,8 +66,7 @@ public final class ClosedSegments {
             return null;
         }
         final long endOffset = view.segment(number + 1).baseOffset();
-        return new SegmentScrubber(
-                context.files().fileSystem(), view.segment(number), endOffset, this::isEpochOf, piece);
+        return new SegmentScrubber(context.files().fileSystem(), view.segment(number), endOffset, this::isEpochOf);
     }
 
     /** Epochs before the log start are forgotten, and a log from Kafka may not know its earliest ones. */

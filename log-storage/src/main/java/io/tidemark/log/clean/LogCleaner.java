@@ -25,6 +25,7 @@ import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.log.write.GuardedWrites;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the compaction passes of one log. Maintenance thread only, unless stated otherwise. */
@@ -45,6 +46,9 @@ public final class LogCleaner {
     private final CleanerProgress progress;
     private final LogRetention retention;
     private final SkippedSegments skipped;
+    /** The base offset of the active segment when the log was opened. */
+    private final long inheritedEnd;
+
     private long retryAtMs = Long.MIN_VALUE;
     private long shortageEndsMs = Long.MIN_VALUE;
     /** The store's size limit asks for compaction up to this offset, regardless of the dirty ratio. */
@@ -77,7 +81,13 @@ public final class LogCleaner {
 
         this.retention = retention;
         skipped = new SkippedSegments(owners, closedSegments);
+        inheritedEnd = segments.view().active().baseOffset();
         services = new CompactionPass.Services(retention, skipped, swap);
+    }
+
+    /** Whether segments that were closed before the log was opened have yet to be compacted. */
+    public boolean hasInheritedBacklog() {
+        return reachedOffset() < inheritedEnd;
     }
 
     /** Whether background compaction applies to the log now. */
@@ -165,8 +175,14 @@ public final class LogCleaner {
         openTransaction = open;
     }
 
-    /** Returns the pass that is due, or null. The dirty ratio is ignored until {@code forcedBelow} is cleaned. */
-    public @Nullable CompactionPass begin(long memoryBytes, long forcedBelow) throws IOException {
+    /**
+     * Returns the pass that is due, or null.
+     *
+     * @param forcedBelow the dirty ratio is ignored until this offset is cleaned
+     * @param mayBegin is asked once a pass is due
+     */
+    public @Nullable CompactionPass begin(long memoryBytes, long forcedBelow, BooleanSupplier mayBegin)
+            throws IOException {
         synchronized (status.flushLock()) {
             if (!status.isUsable() || !settings.config().cleanupPolicy().compacts() || isAtOpenTransaction()) {
                 return null;
@@ -185,7 +201,7 @@ public final class LogCleaner {
                     new CompactionPolicy.Limits(stableOffset(view), Math.min(tombstoneLimit, skipped.first())),
                     reachedOffset() < Math.max(forcedBelow, wantedBelow),
                     nowMs);
-            if (plan == null) {
+            if (plan == null || !mayBegin.getAsBoolean()) {
                 return null;
             }
             final RecordFilter filter = new RecordFilter(
@@ -247,7 +263,7 @@ public final class LogCleaner {
     public void compactTo(long endOffset, long memoryBytes) {
         try {
             do {
-                final CompactionPass pass = begin(memoryBytes, endOffset);
+                final CompactionPass pass = begin(memoryBytes, endOffset, () -> true);
                 if (pass == null) {
                     break;
                 }

@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogRetention {
     private static final long UNKNOWN = Long.MIN_VALUE;
+    private static final int COMPACTED_ROLL_BYTES_MIN = 4 << 20;
 
     private final LogContext context;
     private final LogStatus status;
@@ -276,8 +277,17 @@ public final class LogRetention {
         }
         final LogConfig config = settings.config();
         return nowMs - bornMs >= config.segmentAge().toMillis()
+                || hidesGarbage(active)
                 || (config.cleanupPolicy().compacts()
                         && nowMs - bornMs >= config.compactionLagMax().toMillis());
+    }
+
+    /** Compaction cannot reach the active segment, so that of a standalone log may not outgrow the rest by much. */
+    private boolean hidesGarbage(Segment active) {
+        return context.isStandalone()
+                && settings.config().cleanupPolicy().compacts()
+                && active.size()
+                        >= Math.max(COMPACTED_ROLL_BYTES_MIN, segments.view().sizeBytes() - active.size());
     }
 
     private long firstTimestamp(Segment segment, long nowMs) {

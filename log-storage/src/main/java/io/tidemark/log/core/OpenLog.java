@@ -53,6 +53,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OpenLog implements SizeLimit.Counted {
     private static final long DESCRIPTOR_RETRY_MS = 100;
+    /** A large store checks a log that has not changed only once a second, which would make its flush late. */
+    private static final long FLUSH_NEAR_MS = 1_100;
 
     /** The calls to the store that name the log. */
     public interface Listener {
@@ -95,7 +97,11 @@ public final class OpenLog implements SizeLimit.Counted {
     /** Whether a close has released everything. Guarded by {@code closeLock}. */
     private boolean isReleased;
 
+    /** Whether any thread may append. A change then wakes maintenance, which also knows the deadlines. */
+    private final boolean isShared;
+
     private boolean isMarked;
+    private boolean isReported;
     private long retryAtMs = Long.MIN_VALUE;
 
     public OpenLog(LogOwners owners, RecoveredLog recovered, boolean isShared, Listener listener) {
@@ -108,6 +114,7 @@ public final class OpenLog implements SizeLimit.Counted {
         this.owners = owners;
         this.listener = listener;
         recoveryReport = recovered.report();
+        this.isShared = isShared;
         reader = new LogReader(owners);
         pages = new ReadPages(owners, reader);
         active = new ActiveSegment(owners);
@@ -216,6 +223,10 @@ public final class OpenLog implements SizeLimit.Counted {
         return status.isFailed();
     }
 
+    public boolean isShared() {
+        return isShared;
+    }
+
     public LogView view() {
         return segments.view();
     }
@@ -282,7 +293,9 @@ public final class OpenLog implements SizeLimit.Counted {
             removal.resume();
             storedSettings.maintain(nowMs);
             final int work = flusher.maintain(nowMs) + snapshots.writePending();
-            if (work > 0 || retention.hasScheduled() || hasFlushPolicy()) {
+            if (work > 0
+                    || retention.hasScheduled()
+                    || (isShared ? flusher.flushDueMs() <= nowMs + FLUSH_NEAR_MS : hasFlushPolicy())) {
                 status.changed().set();
             }
             return work;
@@ -313,8 +326,12 @@ public final class OpenLog implements SizeLimit.Counted {
         }
     }
 
-    /** Writes the cause of the log's failure to the platform logger. */
+    /** If the log has failed, writes the cause to the platform logger, once. */
     public void reportFailure() {
+        if (isReported || !status.isFailed() || !Headroom.hasHeap()) {
+            return;
+        }
+        isReported = true;
         System.getLogger(LoggerNames.LOG)
                 .log(
                         System.Logger.Level.ERROR,

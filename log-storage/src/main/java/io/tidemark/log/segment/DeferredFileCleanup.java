@@ -80,6 +80,10 @@ public final class DeferredFileCleanup {
         return entries.containsKey(file);
     }
 
+    public synchronized boolean isEmpty() {
+        return entries.isEmpty();
+    }
+
     public synchronized int run(Path directory) throws IOException {
         if (entries.isEmpty()) {
             return 0;

@@ -26,13 +26,17 @@ public final class SegmentScrubber {
     /** Maximum number of bytes that are read at a time: some milliseconds on a slow disk. */
     public static final int PIECE_BYTES = 128 * 1024;
 
+    private static final byte[] NO_BYTES = {};
+
     private final FileSystem fileSystem;
     private final Segment segment;
     private final long endOffset;
     private final Epochs epochs;
     private final int size;
-    private final byte[] piece;
-    private final UnsafeBuffer buffer;
+    private final UnsafeBuffer buffer = new UnsafeBuffer(NO_BYTES);
+    /** Borrowed for one step. */
+    private byte[] piece = NO_BYTES;
+
     private final CRC32C crc = new CRC32C();
     /** Where the current batch begins; all before it are valid. */
     private int position;
@@ -53,19 +57,13 @@ public final class SegmentScrubber {
         boolean allows(int epoch, long baseOffset, long lastOffset);
     }
 
-    /**
-     * Creates an instance.
-     *
-     * @param piece {@link #PIECE_BYTES} long; belongs to the scrubber as long as it is used
-     */
-    public SegmentScrubber(FileSystem fileSystem, Segment segment, long endOffset, Epochs epochs, byte[] piece) {
+    public SegmentScrubber(FileSystem fileSystem, Segment segment, long endOffset, Epochs epochs) {
         this.fileSystem = fileSystem;
         this.segment = segment;
         this.endOffset = endOffset;
         this.epochs = epochs;
         this.size = segment.size();
-        this.piece = piece;
-        this.buffer = new UnsafeBuffer(piece);
+
         this.nextOffset = segment.baseOffset();
     }
 
@@ -74,12 +72,12 @@ public final class SegmentScrubber {
     }
 
     /**
-     * Returns how much {@link #next()} is going to read.
+     * Returns how much {@link #next} is going to read.
      *
      * @return bytes, 0 when all batches are valid
      */
     public int nextBytes() {
-        return Math.min(piece.length, size - checkedTo);
+        return Math.min(PIECE_BYTES, size - checkedTo);
     }
 
     /** The offset after the batches that have been checked. */
@@ -110,7 +108,18 @@ public final class SegmentScrubber {
     }
 
     /** Checks the next chunk and returns confirmed corruption, or null. An IOException does not imply corruption. */
-    public @Nullable CorruptLogException next() throws IOException {
+    public @Nullable CorruptLogException next(byte[] borrowed) throws IOException {
+        piece = borrowed;
+        buffer.wrap(borrowed);
+        try {
+            return checkPiece();
+        } finally {
+            piece = NO_BYTES;
+            buffer.wrap(NO_BYTES);
+        }
+    }
+
+    private @Nullable CorruptLogException checkPiece() throws IOException {
         String problem;
         IOException cause = null;
         try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {

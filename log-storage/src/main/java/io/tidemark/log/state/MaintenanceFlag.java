@@ -9,23 +9,23 @@ import org.jspecify.annotations.Nullable;
 public final class MaintenanceFlag {
     private volatile boolean isSet = true;
 
-    private volatile @Nullable MaintenanceFlag parent;
+    private volatile @Nullable Runnable listener;
 
     public MaintenanceFlag() {}
 
-    /** Sets another flag now, and whenever this one becomes set. */
-    public void reportTo(MaintenanceFlag other) {
-        parent = other;
-        other.set();
+    /** Calls a listener now, and whenever this flag becomes set. It runs within appends, so it must be quick. */
+    public void reportTo(Runnable onSet) {
+        listener = onSet;
+        onSet.run();
     }
 
     /** Call after the change. */
     public void set() {
         if (!isSet) {
             isSet = true;
-            final MaintenanceFlag other = parent;
-            if (other != null) {
-                other.set();
+            final Runnable onSet = listener;
+            if (onSet != null) {
+                report(onSet);
             }
         }
     }
@@ -37,5 +37,14 @@ public final class MaintenanceFlag {
         }
         isSet = false;
         return true;
+    }
+
+    /** The change is made, so its caller must not see an error. Maintenance finds it when it next checks all logs. */
+    private static void report(Runnable onSet) {
+        try {
+            onSet.run();
+        } catch (final StackOverflowError e) {
+            return;
+        }
     }
 }

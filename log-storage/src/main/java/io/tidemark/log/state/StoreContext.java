@@ -11,4 +11,5 @@ public record StoreContext(
         DiskReserve reserve,
         StoreClock clock,
         DirectoryOwnership ownership,
-        long checkpointIntervalMs) {}
+        long checkpointIntervalMs,
+        BuilderPool builders) {}

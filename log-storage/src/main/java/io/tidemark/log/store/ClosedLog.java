@@ -100,21 +100,23 @@ final class ClosedLog {
 
     static long highestPosition(FileSystem fileSystem, StoreMetadata store, TopicPartition partition)
             throws IOException {
-        if (!partition.equals(DirectoryLayout.STANDALONE)) {
-            return 0;
-        }
         try {
-            return new PositionsFile(fileSystem, store.directory())
-                    .read().values().stream().max(Long::compare).orElse(0L);
+            return positionsOf(fileSystem, store, partition).read().values().stream()
+                    .max(Long::compare)
+                    .orElse(0L);
         } catch (final CorruptLogException reportedByPositions) {
             return 0;
         }
     }
 
     private @Nullable PositionsFile positionsFile() {
-        return isOnlyCopy && partition.equals(DirectoryLayout.STANDALONE)
-                ? new PositionsFile(fileSystem, store.directory())
-                : null;
+        return isOnlyCopy ? positionsOf(fileSystem, store, partition) : null;
+    }
+
+    private static PositionsFile positionsOf(FileSystem fileSystem, StoreMetadata store, TopicPartition partition) {
+        return new PositionsFile(
+                fileSystem,
+                DirectoryLayout.positionsOf(partition, store.directory().resolve(partition.toString())));
     }
 
     /** Makes the bounds describe the log as it was opened, and warns where they could not be checked. */

@@ -137,4 +137,9 @@ public final class DirectoryLayout {
                         .anyMatch(file ->
                                 SegmentFileName.baseOffset(file.getFileName().toString(), suffix) >= 0);
     }
+
+    /** Returns the directory that holds the reader positions of a log. */
+    public static Path positionsOf(TopicPartition partition, Path logDirectory) {
+        return partition.equals(STANDALONE) ? logDirectory.resolveSibling("") : logDirectory;
+    }
 }

@@ -88,13 +88,33 @@ public final class OpenWriters {
         int work = 0;
         final int asked = Math.min(open.size(), Math.min(AT_ONCE_MAX, excess));
         for (int i = 0; i < asked; i++) {
-            try {
-                work += open.get(i).park();
-            } catch (final StorageException | IllegalStateException e) {
-                // The log failed or was closed, which its next use reports.
+            work += park(open.get(i));
+        }
+        return work;
+    }
+
+    /** Parks the shared logs that were last written before a time. Maintenance thread only; blocks on fsync. */
+    int parkIdle(List<OpenLog> logs, long beforeMs) {
+        int work = 0;
+        for (int i = 0; i < logs.size() && work < AT_ONCE_MAX; i++) {
+            final OpenLog log = logs.get(i);
+            if (log.isShared()
+                    && log.active().isWriting()
+                    && !log.isFailed()
+                    && !log.retention().isWrittenSince(beforeMs)) {
+                work += park(log);
             }
         }
         return work;
+    }
+
+    private static int park(OpenLog log) {
+        try {
+            return log.park();
+        } catch (final StorageException | IllegalStateException e) {
+            // The log failed or was closed, which its next use reports.
+            return 0;
+        }
     }
 
     void due(OpenLog log) {

@@ -5,8 +5,11 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.clean.CompactionPass;
 import io.tidemark.log.clean.LogCleaner;
 import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.runtime.Turns;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,9 +20,16 @@ public final class StoreCleaner {
     private static final long CHECK_INTERVAL_MS = 1_000;
     /** Larger stores are checked less often, which bounds the idle CPU use. */
     private static final int LOGS_PER_INTERVAL = 500;
+    /** Bounds the compaction in a close. A step reads about a mebibyte. */
+    private static final int STEPS_AT_CLOSE_MAX = 1024;
 
     private final long memoryBytes;
     private final long intervalMs;
+    private final BooleanSupplier mayBegin = this::askForTurn;
+    /** Null while the store has no threads from a runtime. The caller of its cycles might never end a turn. */
+    private volatile Turns.@Nullable Ticket ticket;
+
+    private boolean isWaiting;
     private long checkAtMs = Long.MIN_VALUE;
     private int turn;
     private volatile @Nullable Running running;
@@ -32,11 +42,44 @@ public final class StoreCleaner {
         intervalMs = Math.min(CHECK_INTERVAL_MS, config.retentionInterval().toMillis());
     }
 
+    /** Makes each later pass wait for a turn. */
+    public void takeTurns(Turns.Ticket own) {
+        ticket = own;
+    }
+
+    private boolean askForTurn() {
+        final Turns.Ticket own = ticket;
+        isWaiting = own != null && !own.ask();
+        return !isWaiting;
+    }
+
+    private boolean hasTurn() {
+        final Turns.Ticket own = ticket;
+        return own != null && own.isGranted();
+    }
+
+    private void endTurn() {
+        final Turns.Ticket own = ticket;
+        if (own != null) {
+            own.release();
+        }
+    }
+
     /** Starts a pass that is due, or runs one step of the current pass. Returns the number of work items. */
     public synchronized int run(List<OpenLog> logs, long nowMs) {
         final Running current = running;
         if (current == null) {
-            return nowMs < checkAtMs ? 0 : beginNext(logs, nowMs);
+            if (nowMs < checkAtMs && !hasTurn()) {
+                return 0;
+            }
+            isWaiting = false;
+            try {
+                return beginNext(logs, nowMs);
+            } finally {
+                if (running == null && !isWaiting) {
+                    endTurn();
+                }
+            }
         }
         try {
             if (!current.pass.step()) {
@@ -44,9 +87,8 @@ public final class StoreCleaner {
             }
             passBytes = current.pass.reservedBytes();
         } catch (final IOException | RuntimeException | InternalError | OutOfMemoryError e) {
-            running = null;
             try {
-                current.pass.release(true);
+                stop(true);
             } finally {
                 current.cleaner.retryLater(e, nowMs);
             }
@@ -56,7 +98,7 @@ public final class StoreCleaner {
 
     private int beginNext(List<OpenLog> logs, long nowMs) {
         int work = 0;
-        for (int i = 0; i < logs.size(); i++) {
+        for (int i = 0; i < logs.size() && !isWaiting; i++) {
             turn = (turn + 1) % logs.size();
             final OpenLog log = logs.get(turn);
             if (!log.cleaner().isEnabled(nowMs)) {
@@ -64,7 +106,7 @@ public final class StoreCleaner {
             }
             try {
                 work += log.rollIfDue(false, nowMs);
-                final CompactionPass pass = log.cleaner().begin(memoryBytes, 0);
+                final CompactionPass pass = log.cleaner().begin(memoryBytes, 0, mayBegin);
                 if (pass != null) {
                     passBytes = memoryBytes;
                     running = new Running(log.cleaner(), pass);
@@ -89,12 +131,52 @@ public final class StoreCleaner {
         log.compactNow(memoryBytes);
     }
 
+    /**
+     * Compacts what a log that is about to be closed has inherited, so that a log that is only ever open briefly does not
+     * grow for ever. The work is bounded.
+     */
+    public synchronized void catchUp(OpenLog log, long nowMs) {
+        try {
+            // For the next run to compact.
+            log.rollIfDue(false, nowMs);
+        } catch (final StorageException e) {
+            // The log has failed, which its close reports.
+            return;
+        }
+        final Running current = running;
+        final boolean isOther = current != null && current.cleaner != log.cleaner();
+        if (isOther && !log.cleaner().hasInheritedBacklog()) {
+            return;
+        }
+        if (isOther) {
+            stop(true);
+        }
+        final List<OpenLog> only = List.of(log);
+        checkAtMs = nowMs;
+        for (int steps = 0; log.cleaner().hasInheritedBacklog() && run(only, nowMs) > 0; steps++) {
+            if (steps == STEPS_AT_CLOSE_MAX) {
+                System.getLogger(LoggerNames.LOG)
+                        .log(
+                                System.Logger.Level.WARNING,
+                                "compaction is behind, because the log is closed before a pass ends: directory="
+                                        + log.owners().context().files().directory() + ", sizeBytes=" + log.sizeBytes()
+                                        + "; keep it open for longer, or call compact()");
+                break;
+            }
+        }
+        stop(true);
+    }
+
     /** Ends the current pass, if any. Segments that it has replaced stay compacted. */
     public synchronized void stop(boolean deletesCopy) {
         final Running current = running;
         running = null;
-        if (current != null) {
-            current.pass.release(deletesCopy);
+        try {
+            if (current != null) {
+                current.pass.release(deletesCopy);
+            }
+        } finally {
+            endTurn();
         }
     }
 }

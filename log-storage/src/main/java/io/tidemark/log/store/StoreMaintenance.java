@@ -5,6 +5,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.state.StoreContext;
 import io.tidemark.log.write.LogFileCheck;
 import java.io.IOException;
@@ -15,6 +16,12 @@ import java.util.concurrent.Executor;
 /** One cycle of a store's maintenance, log by log and for the directory as a whole. Maintenance thread only. */
 public final class StoreMaintenance {
     private static final long WARNING_INTERVAL_MS = 60_000;
+    /** The longest pause while logs change or work is pending. */
+    private static final long BUSY_PAUSE_MS = 100;
+    /** For so long after a change, more are expected. */
+    private static final long BUSY_MS = 1_000;
+    /** A shared log that was not written for so long releases its mapping and its file. */
+    private static final long IDLE_MS = 30_000;
 
     private final StoreContext context;
     private final OpenWriters writers;
@@ -25,6 +32,8 @@ public final class StoreMaintenance {
     private final StoreScrubber scrubber;
     private final ChangedLogs changed = new ChangedLogs();
     private final Path directory;
+    private final long retentionIntervalMs;
+    private volatile boolean hasExecutor;
     private long nextWarningMs = Long.MIN_VALUE;
 
     public StoreMaintenance(
@@ -46,11 +55,63 @@ public final class StoreMaintenance {
         this.removal = removal;
         this.scrubber = scrubber;
         this.directory = storeMetadata.directory();
+        retentionIntervalMs = config.retentionInterval().toMillis();
     }
 
     /** Thread-safe. */
     public void flushOn(Executor executor) {
+        hasExecutor = true;
         flusher.flushOn(executor);
+    }
+
+    void flushOnUnlessSet(Executor executor) {
+        if (!hasExecutor) {
+            flusher.flushOn(executor);
+        }
+    }
+
+    StoreClock clock() {
+        return context.clock();
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /** Calls a listener when a log changes. The caller holds the maintenance lock. */
+    void watch(Runnable onChange) {
+        changed.watch(onChange);
+    }
+
+    /**
+     * Returns how long maintenance of a watched store may pause, unless a log changes. The pause grows with the time
+     * since the last change. An idle store is checked only for retention.
+     */
+    long pauseMaxMs(List<OpenLog> logs, long nowMs) {
+        final long quietMs = nowMs - changed.changedMs();
+        long pauseMs = Math.min(retentionIntervalMs, scrubber.pauseMaxMs());
+        if (quietMs < BUSY_MS || context.reserve().isLow()) {
+            pauseMs = 0;
+        } else if (removal.pending() > 0 || !context.cleanup().isEmpty()) {
+            pauseMs = Math.min(pauseMs, BUSY_MS);
+        }
+        pauseMs = Math.max(BUSY_PAUSE_MS, Math.min(pauseMs, quietMs));
+        for (int i = 0; i < logs.size(); i++) {
+            final OpenLog log = logs.get(i);
+            if (!log.isFailed()) {
+                final boolean isIdle = quietMs >= IDLE_MS && !log.active().isWriting();
+                final long checkMs = isIdle
+                        ? Long.MAX_VALUE
+                        : Math.max(log.active().fileCheck().dueMs(), nowMs + BUSY_PAUSE_MS);
+                pauseMs = Math.min(pauseMs, Math.min(checkMs, log.flusher().flushDueMs()) - nowMs);
+            }
+        }
+        return Math.max(1, pauseMs);
+    }
+
+    /** Whether a log has changed so lately that maintenance keeps polling, which spares appends waking it. */
+    boolean isBusy(long nowMs) {
+        return nowMs - changed.changedMs() < BUSY_MS;
     }
 
     /** Runs a cycle. A log whose disk fails is failed, the others continue. */
@@ -83,6 +144,9 @@ public final class StoreMaintenance {
             work += writers.park(all, context.reserve().isLow(), nowMs);
         }
         work += checksAll ? memory.run(all, nowMs) : 0;
+        if (checksAll && changed.isWatched()) {
+            work += writers.parkIdle(all, nowMs - (memory.hasTooManyWriters() ? BUSY_MS : IDLE_MS));
+        }
         if (context.reserve().isLow()) {
             context.reserve().refresh();
         }

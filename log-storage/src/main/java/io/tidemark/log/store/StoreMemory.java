@@ -25,15 +25,23 @@ public final class StoreMemory {
     private record Active(OpenLog log, long indexBytes) {}
 
     private final MappingCache cache;
+    private final StoreBudgets budgets;
     private final long segmentBytesMax;
     private final Path directory;
     private final AtomicLong earlyRolls = new AtomicLong();
     private boolean hasWarned;
     private volatile long segmentBytes;
 
-    public StoreMemory(MappingCache cache, long segmentBytesMax, Path directory) {
+    // This store's parts of the budgets.
+    private boolean isCounted;
+    private long ownIndexBytes;
+    private long ownSegments;
+    private long ownWriters;
+
+    public StoreMemory(MappingCache cache, StoreBudgets budgets, Path directory) {
         this.cache = cache;
-        this.segmentBytesMax = segmentBytesMax;
+        this.budgets = budgets;
+        this.segmentBytesMax = budgets.limits().segmentMemoryBytes();
         this.directory = directory;
     }
 
@@ -41,14 +49,17 @@ public final class StoreMemory {
     int run(List<OpenLog> logs, long nowMs) {
         long indexBytes = 0;
         long closedSegments = 0;
+        long writers = 0;
         for (int i = 0; i < logs.size(); i++) {
             final OpenLog log = logs.get(i);
             indexBytes += log.view().active().indexBytes();
             closedSegments += log.view().segmentCount() - 1;
+            writers += log.active().isWriting() ? 1 : 0;
         }
-        segmentBytes = closedSegments * SEGMENT_BYTES;
+        report(true, indexBytes, closedSegments, writers);
+        segmentBytes = budgets.closedSegments.get() * SEGMENT_BYTES;
         cache.enlargeSegments(segmentBytes > segmentBytesMax);
-        if (segmentBytes > segmentBytesMax && !hasWarned) {
+        if (segmentBytes > segmentBytesMax && !hasWarned && isAboveAverage(closedSegments, budgets.closedSegments)) {
             hasWarned = true;
             System.getLogger(LoggerNames.STORE)
                     .log(
@@ -57,8 +68,35 @@ public final class StoreMemory {
                                     + directory + ", segments=" + closedSegments + ", limitBytes=" + segmentBytesMax
                                     + "; raise the segment size, or segmentMemoryBytes (a broker's memory.bytes)");
         }
-        final long excess = cache.memory().measuredActive(indexBytes);
-        return excess > 0 ? rollLargest(logs, excess, nowMs) : 0;
+        final long excess = cache.memory().measuredActive(budgets.activeIndexBytes.get());
+        return excess > 0 && isAboveAverage(indexBytes, budgets.activeIndexBytes)
+                ? rollLargest(logs, excess, nowMs)
+                : 0;
+    }
+
+    private boolean isAboveAverage(long own, AtomicLong sum) {
+        return own * budgets.stores.get() >= sum.get();
+    }
+
+    private void report(boolean isOpen, long indexBytes, long segments, long writers) {
+        budgets.stores.addAndGet((isOpen ? 1 : 0) - (isCounted ? 1 : 0));
+        budgets.activeIndexBytes.addAndGet(indexBytes - ownIndexBytes);
+        budgets.closedSegments.addAndGet(segments - ownSegments);
+        budgets.writers.addAndGet(writers - ownWriters);
+        isCounted = isOpen;
+        ownIndexBytes = indexBytes;
+        ownSegments = segments;
+        ownWriters = writers;
+    }
+
+    /** Whether the stores that share the budgets have more writers than they may keep idle. */
+    boolean hasTooManyWriters() {
+        return budgets.writers.get() > budgets.limits().writersMax();
+    }
+
+    /** Returns this store's parts to the budgets. */
+    public void close() {
+        report(false, 0, 0, 0);
     }
 
     private int rollLargest(List<OpenLog> logs, long excessBytes, long nowMs) {

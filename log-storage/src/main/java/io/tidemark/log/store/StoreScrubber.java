@@ -26,10 +26,11 @@ public final class StoreScrubber {
     /** Limits catch-up reading after a pause. */
     private static final long BURST_MS = 1000;
 
+    private final StoreBudgets budgets;
     private final long intervalMs;
     private final AtomicLong bytes = new AtomicLong();
     private @Nullable Reading reading;
-    private byte[] piece = {};
+
     private int place;
     private @Nullable TopicPartition partition;
     private long nextOffset;
@@ -50,7 +51,8 @@ public final class StoreScrubber {
      *
      * @param interval in which everything is read once, 0 for never
      */
-    public StoreScrubber(Duration interval, long nowMs) {
+    public StoreScrubber(Duration interval, StoreBudgets budgets, long nowMs) {
+        this.budgets = budgets;
         this.intervalMs = interval.toMillis();
         this.measureAtMs = nowMs + Math.min(START_DELAY_MS, intervalMs / SHORTEST_PART);
         this.seenMs = nowMs;
@@ -82,7 +84,9 @@ public final class StoreScrubber {
         creditBytes -= next;
         bytes.addAndGet(next);
         try {
-            final CorruptLogException corruption = scrubber.next();
+            final byte[] piece = budgets.takeScrubBuffer();
+            final CorruptLogException corruption = scrubber.next(piece);
+            budgets.giveBack(piece);
             if (corruption != null) {
                 if (!current.log.skipDeleted(scrubber)) {
                     current.log.fail(scrubber.segment(), corruption);
@@ -136,9 +140,7 @@ public final class StoreScrubber {
 
     /** The next closed segment of the same log or of one after it; null when there is none in all logs. */
     private @Nullable Reading next(List<OpenLog> logs) {
-        if (piece.length == 0 && bytesPerMs > 0) {
-            piece = new byte[SegmentScrubber.PIECE_BYTES];
-        }
+
         // Visit the first log again at the end, for its earlier segments.
         final int most = logs.isEmpty() || bytesPerMs == 0 ? 0 : logs.size() + 1;
         for (int i = 0; i < most; i++) {
@@ -149,7 +151,7 @@ public final class StoreScrubber {
                 nextOffset = 0;
             }
             final ClosedSegments closed = log.closedSegments();
-            final SegmentScrubber scrubber = closed.scrub(nextOffset, piece);
+            final SegmentScrubber scrubber = closed.scrub(nextOffset);
             if (scrubber != null) {
                 nextOffset = scrubber.segment().baseOffset() + 1;
                 return new Reading(closed, scrubber);
@@ -160,5 +162,10 @@ public final class StoreScrubber {
         // Idle until there are closed segments.
         bytesPerMs = 0;
         return null;
+    }
+
+    /** Returns the longest pause between two runs that keeps the rate. */
+    long pauseMaxMs() {
+        return bytesPerMs > 0 ? (long) (SegmentScrubber.PIECE_BYTES / bytesPerMs) : Long.MAX_VALUE;
     }
 }

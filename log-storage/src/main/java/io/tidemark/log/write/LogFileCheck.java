@@ -220,4 +220,8 @@ public final class LogFileCheck {
         }
         status.requireWritable();
     }
+
+    public long dueMs() {
+        return dueMs;
+    }
 }

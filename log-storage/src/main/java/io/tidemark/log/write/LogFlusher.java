@@ -274,4 +274,12 @@ public final class LogFlusher {
         context.cleanup().run(context.files().directory());
         context.files().fileSystem().syncDirectory(context.files().directory());
     }
+
+    /** Returns when the flush interval next ends, as of the last cycle, or {@code Long.MAX_VALUE}. */
+    public long flushDueMs() {
+        final long intervalMs = settings.config().flushInterval().toMillis();
+        return unforcedSinceMs == UNKNOWN || intervalMs > Long.MAX_VALUE - unforcedSinceMs
+                ? Long.MAX_VALUE
+                : unforcedSinceMs + intervalMs;
+    }
 }

@@ -10,14 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds batches of one record and appends them, for a log that is used without a broker. The batch is built in memory
- * that is kept, and copied once. Owned by the log's owner, or guarded by its lock.
+ * that is reused, and copied once. Owned by the log's owner, or guarded by its lock.
  */
 public final class RecordAppender {
     private final LogContext context;
     private final LogAppender appender;
-    // Created on first use, since the logs of a broker need neither.
+    /** Created on first use, since the logs of a broker do not need it. */
     private @Nullable SingleRecordEncoder encoder;
-    private @Nullable BatchBuilder builder;
 
     public RecordAppender(LogOwners owners, LogAppender appender) {
         context = owners.context();
@@ -47,7 +46,9 @@ public final class RecordAppender {
         }
         final BatchBuilder batch = builderFor(keyLength, valueLength);
         batch.append(nowMs, key, value);
-        return append(batch);
+        final long offset = append(batch);
+        context.store().builders().giveBack(batch);
+        return offset;
     }
 
     public long append(BatchBuilder batch) {
@@ -56,16 +57,12 @@ public final class RecordAppender {
 
     private BatchBuilder builderFor(int keyLength, int valueLength) {
         final long needed = BatchDescriptor.HEADER_LENGTH + BatchBuilder.sizeBound(keyLength, valueLength);
-        if (builder == null || builder.buffer().capacity() < needed) {
-            // Checked before allocating, because the builder is kept.
-            if (needed > Integer.MAX_VALUE || (long) keyLength + valueLength > context.batchBytesMax()) {
-                throw new InvalidBatchException("record is too large: log=" + context.partition() + ", keyLength="
-                        + keyLength + ", valueLength=" + valueLength + ", batchBytesMax="
-                        + context.batchBytesMax() + "; nothing was stored, split it or raise the limit");
-            }
-            builder = new BatchBuilder((int) needed);
+
+        if (needed > Integer.MAX_VALUE || (long) keyLength + valueLength > context.batchBytesMax()) {
+            throw new InvalidBatchException("record is too large: log=" + context.partition() + ", keyLength="
+                    + keyLength + ", valueLength=" + valueLength + ", batchBytesMax="
+                    + context.batchBytesMax() + "; nothing was stored, split it or raise the limit");
         }
-        builder.reset();
-        return builder;
+        return context.store().builders().take((int) needed);
     }
 }

@@ -68,6 +68,11 @@ record DirectoryState(
                 logStarts);
     }
 
+    /** Checks the positions of a named log, which are in its own directory. */
+    static void checkPositions(Path directory, Consumer<Finding> findings) throws IOException {
+        new Reader(directory, findings).checkPositions();
+    }
+
     /** Returns the name of the authoritative log start offset checkpoint. */
     String logStartsName() {
         return isOurs ? OWN_LOG_STARTS : LOG_STARTS;

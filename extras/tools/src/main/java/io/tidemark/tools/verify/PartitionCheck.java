@@ -27,7 +27,7 @@ final class PartitionCheck {
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
                     + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations"
-                    + "|imported|bounds|cut|readers)|.*\\.damaged");
+                    + "|imported|bounds|cut|readers|positions)|.*\\.damaged");
     static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap|salvaged)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -71,6 +71,7 @@ final class PartitionCheck {
     void run() throws IOException {
         checkNames();
         checkMetadata();
+        DirectoryState.checkPositions(directory, findings);
         List<Path> segments = PartitionReader.segmentsOf(directory);
         if (segments.isEmpty()) {
             report(directory, 0, "a log directory holds no segment", Finding.LOST);

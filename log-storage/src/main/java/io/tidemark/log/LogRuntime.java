@@ -1,0 +1,81 @@
+package io.tidemark.log;
+
+import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.runtime.Scheduler;
+import io.tidemark.log.runtime.Turns;
+import io.tidemark.log.store.StoreBudgets;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
+
+/**
+ * The threads and memory budgets that logs share. {@link Log#open(Path)} uses one default runtime for the process. Create
+ * another to give some logs other limits, or threads of their own:
+ *
+ * <pre>{@code
+ * LogRuntime tenants = new LogRuntime(LogStoreConfig.builder().indexMemoryBytes(4 << 20).build());
+ * try (Log log = tenants.open(Path.of("tenant-7"), LogConfig.defaults())) {
+ *     log.append("two pears".getBytes(UTF_8));
+ * }
+ * }</pre>
+ *
+ * <p>Its daemon threads start with the first log and end with the last, so it needs no closing. It has two while its logs
+ * are idle, and adds some while they block. A stalled disk delays only the logs on that disk. Thread-safe.
+ */
+public final class LogRuntime {
+    private final LogStoreConfig config;
+    private final StoreBudgets budgets;
+    private final Scheduler scheduler = new Scheduler();
+    private final Turns turns = new Turns();
+
+    /** Created on first use. */
+    private static final class Default {
+        static final LogRuntime RUNTIME = new LogRuntime(LogStoreConfig.defaults());
+    }
+
+    /**
+     * Creates a runtime, without starting a thread.
+     *
+     * @param config {@code mappingsMax}, {@code writersMax}, {@code indexMemoryBytes} and {@code segmentMemoryBytes} limit all
+     *     its logs together, and {@code cleanerMemoryBytes} each of at most two compactions. The other settings apply to each
+     *     directory.
+     */
+    public LogRuntime(LogStoreConfig config) {
+        this.config = Objects.requireNonNull(config, "config");
+        budgets = new StoreBudgets(config);
+    }
+
+    static LogRuntime shared() {
+        return Default.RUNTIME;
+    }
+
+    /** Like {@link Log#openShared(Path, LogConfig)}, in this runtime. */
+    public Log open(Path dir, LogConfig logConfig) {
+        return StandaloneLogs.open(this, dir, logConfig, config, true);
+    }
+
+    /** Like {@link LogStore#open(Path, LogStoreConfig)}, in this runtime; see {@link LogStore#openShared}. */
+    public LogStore openStore(Path dir) {
+        return openStore(dir, config);
+    }
+
+    /** A store with other limits than the runtime's has budgets of its own. */
+    LogStore openStore(Path dir, LogStoreConfig storeConfig) {
+        JvmFlags.require();
+        final StoreBudgets used = budgets.matches(storeConfig) ? budgets : new StoreBudgets(storeConfig);
+        return LogStore.open(
+                dir,
+                storeConfig,
+                new LogStore.Host(
+                        new SystemFileSystem(), SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE, this, used));
+    }
+
+    Scheduler scheduler() {
+        return scheduler;
+    }
+
+    Turns turns() {
+        return turns;
+    }
+}
