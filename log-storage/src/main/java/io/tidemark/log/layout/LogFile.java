@@ -28,6 +28,8 @@ public enum LogFile {
     PARTITION_METADATA("partition.metadata", Place.LOG_DIRECTORY, Kind.DATA),
     LEADER_EPOCHS("leader-epoch-checkpoint", Place.LOG_DIRECTORY, Kind.DERIVED),
     CLEANER("tidemark.cleaner", Place.LOG_DIRECTORY, Kind.DATA),
+    /** Of a named log. Those of a standalone log are in its data directory. */
+    LOG_POSITIONS("tidemark.positions", Place.LOG_DIRECTORY, Kind.DATA),
     READERS("tidemark.readers", Place.LOG_DIRECTORY, Kind.DATA),
     SETTINGS("tidemark.settings", Place.LOG_DIRECTORY, Kind.DATA),
     BOUNDS("tidemark.bounds", Place.LOG_DIRECTORY, Kind.DATA),

@@ -3,7 +3,6 @@ package io.tidemark.log.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +44,7 @@ class JobQueueTest {
                 queue.offer(job, dueNs);
                 model.merge(job, dueNs, Math::min);
             }
-            assertEquals(model.isEmpty() ? Job.NEVER : Collections.min(model.values()), queue.startNs());
+            assertEquals(model.values().stream().reduce(Job.NEVER, Math::min).longValue(), queue.startNs());
         }
     }
 
