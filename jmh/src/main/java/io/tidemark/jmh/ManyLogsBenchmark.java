@@ -27,8 +27,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The cost of many standalone logs in a JVM of 128 MiB. The score is the time to open and fill them, and the counters in
- * {@link Costs} are taken afterwards. Measure one iteration in one fork, because JMH adds up counters.
+ * The cost of many standalone logs in a JVM of 128 MiB. The score is the time to open and fill them, and the counters
+ * in {@link Costs} are taken afterwards. Measure one iteration in one fork, because JMH adds up counters.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.SingleShotTime)
@@ -66,7 +66,7 @@ public class ManyLogsBenchmark {
         /** The process's use of one core, without the JIT compiler. */
         public double cpuPercent;
         /** Live heap and direct memory for each log, with its share of the common buffers. */
-        public long bytesPerLog;
+        public double bytesPerLog;
 
         private int threadsBefore;
         private long bytesBefore;
@@ -89,8 +89,8 @@ public class ManyLogsBenchmark {
             long startCpuNs = ProcessCpu.withoutCompilerNs();
             TimeUnit.SECONDS.sleep(benchmark.idleSeconds);
             cpuPercent = 100.0 * (ProcessCpu.withoutCompilerNs() - startCpuNs) / (System.nanoTime() - startNs);
-            threads = ManagementFactory.getThreadMXBean().getThreadCount() - threadsBefore;
-            bytesPerLog = (liveBytes() - bytesBefore) / benchmark.open.size();
+            threads = (long) ManagementFactory.getThreadMXBean().getThreadCount() - threadsBefore;
+            bytesPerLog = (double) (liveBytes() - bytesBefore) / benchmark.open.size();
         }
 
         private static long liveBytes() {

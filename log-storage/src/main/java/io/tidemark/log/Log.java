@@ -157,8 +157,8 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Like {@link #openShared(Path, LogConfig)}, with store settings such as the time between retention checks. A log with
-     * other memory limits than the defaults has those to itself; a {@link LogRuntime} shares them.
+     * Like {@link #openShared(Path, LogConfig)}, with store settings such as the time between retention checks. A log
+     * with other memory limits than the defaults has those to itself; a {@link LogRuntime} shares them.
      */
     public static Log openShared(Path dir, LogConfig config, LogStoreConfig storeConfig) {
         return StandaloneLogs.open(LogRuntime.shared(), dir, config, storeConfig, true);
@@ -593,7 +593,7 @@ public final class Log implements AutoCloseable {
             throw new IllegalStateException("compaction is not enabled: log=" + partition()
                     + "; open it with cleanupPolicy(CleanupPolicy.COMPACT)");
         }
-        store.compact(core);
+        store.cycles().compact(core);
         return cleanedOffset();
     }
 
@@ -835,7 +835,7 @@ public final class Log implements AutoCloseable {
             closeLog();
             return;
         }
-        store.stopMaintenance();
+        store.cycles().stopBackground();
         Headroom.awaitHeap();
         try {
             closeLog();
@@ -852,7 +852,7 @@ public final class Log implements AutoCloseable {
 
     void closeLog() {
         try {
-            store.catchUp(core);
+            store.cycles().catchUp(core);
         } finally {
             try {
                 core.close();

@@ -10,8 +10,8 @@ import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
 /**
- * The threads and memory budgets that logs share. {@link Log#open(Path)} uses one default runtime for the process. Create
- * another to give some logs other limits, or threads of their own:
+ * The threads and memory budgets that logs share. {@link Log#open(Path)} uses one default runtime for the process.
+ * Create another to give some logs other limits, or threads of their own:
  *
  * <pre>{@code
  * LogRuntime tenants = new LogRuntime(LogStoreConfig.builder().indexMemoryBytes(4 << 20).build());
@@ -20,8 +20,8 @@ import org.agrona.concurrent.SystemNanoClock;
  * }
  * }</pre>
  *
- * <p>Its daemon threads start with the first log and end with the last, so it needs no closing. It has two while its logs
- * are idle, and adds some while they block. A stalled disk delays only the logs on that disk. Thread-safe.
+ * <p>Its daemon threads start with the first log and end with the last, so it needs no closing. It has two while its
+ * logs are idle, and adds some while they block. A stalled disk delays only the logs on that disk. Thread-safe.
  */
 public final class LogRuntime {
     private final LogStoreConfig config;
@@ -37,9 +37,9 @@ public final class LogRuntime {
     /**
      * Creates a runtime, without starting a thread.
      *
-     * @param config {@code mappingsMax}, {@code writersMax}, {@code indexMemoryBytes} and {@code segmentMemoryBytes} limit all
-     *     its logs together, and {@code cleanerMemoryBytes} each of at most two compactions. The other settings apply to each
-     *     directory.
+     * @param config {@code mappingsMax}, {@code writersMax}, {@code indexMemoryBytes} and {@code segmentMemoryBytes}
+     *     limit all its logs together, and {@code cleanerMemoryBytes} each of at most two compactions. The other
+     *     settings apply to each directory.
      */
     public LogRuntime(LogStoreConfig config) {
         this.config = Objects.requireNonNull(config, "config");

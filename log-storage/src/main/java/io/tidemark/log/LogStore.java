@@ -11,7 +11,7 @@ import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.retention.RetentionRules;
-import io.tidemark.log.runtime.Turns;
+import io.tidemark.log.runtime.JdkCaches;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.MappingCache;
@@ -25,9 +25,9 @@ import io.tidemark.log.store.LogRemoval;
 import io.tidemark.log.store.LogUse;
 import io.tidemark.log.store.OpenLogs;
 import io.tidemark.log.store.OpenWriters;
-import io.tidemark.log.store.StoreAgent;
 import io.tidemark.log.store.StoreBudgets;
 import io.tidemark.log.store.StoreCleaner;
+import io.tidemark.log.store.StoreCycles;
 import io.tidemark.log.store.StoreListeners;
 import io.tidemark.log.store.StoreLock;
 import io.tidemark.log.store.StoreMaintenance;
@@ -61,7 +61,6 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A data directory that holds many logs, locked against other processes and other stores in this JVM. Unless
@@ -86,7 +85,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogStore implements AutoCloseable {
 
-    private final Host host;
     private final Path directory;
     private final FileSystem fileSystem;
     private final DirectoryOwnership lock;
@@ -97,26 +95,22 @@ public final class LogStore implements AutoCloseable {
     private final LogLoader loader;
     private final DiskReserve reserve;
     private final ReserveFiles reserveFiles;
-    private final StoreMaintenance maintenance;
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
+    private final StoreMaintenance maintenance;
+    private final StoreCycles cycles;
     private final StoreCleaner cleaner;
     private final StoreMemory memory;
     private final StoreClock clock;
     private final StoreListeners listeners;
     private final OpenLogs logs = new OpenLogs();
     private final Set<TopicPartition> busy = ConcurrentHashMap.newKeySet();
-    /** Held during a maintenance cycle, so that close cannot unlock the directory while one is running. */
-    private final Object maintenanceLock = new Object();
 
     /** Shared while a log is being opened, so that close can wait for that. */
     private final ReentrantReadWriteLock opening = new ReentrantReadWriteLock();
 
-    private volatile boolean closed;
-    /** Whether a thread has begun to release the directory. Guarded by {@code maintenanceLock}. */
+    /** Whether a thread has begun to release the directory. Guarded by {@code cycles}. */
     private boolean isReleased;
-
-    private volatile @Nullable StoreAgent agent;
 
     /** What a store takes from its process. */
     record Host(
@@ -129,7 +123,7 @@ public final class LogStore implements AutoCloseable {
     private LogStore(
             Path directory, LogStoreConfig config, StoreFileSystem fileSystem, Host host, DirectoryOwnership lock)
             throws IOException {
-        this.host = host;
+
         this.directory = directory;
         this.fileSystem = fileSystem;
         this.lock = lock;
@@ -157,6 +151,18 @@ public final class LogStore implements AutoCloseable {
         this.scrubber = new StoreScrubber(config.scrubInterval(), host.budgets(), clock.nowMs());
         this.memory = new StoreMemory(cache, host.budgets(), directory);
         this.maintenance = new StoreMaintenance(context, writers, config, storeMetadata, removal, scrubber);
+        final LogRuntime runtime = host.runtime();
+        this.cycles = new StoreCycles(
+                logs,
+                maintenance,
+                cleaner,
+                memory,
+                reserveFiles,
+                new StoreCycles.Background(
+                        runtime.scheduler(),
+                        runtime.turns(),
+                        () -> Disks.of(host.fileSystem(), directory),
+                        listeners.failureListeners()));
     }
 
     /**
@@ -203,7 +209,8 @@ public final class LogStore implements AutoCloseable {
         final FileSystem files = WindowsFileSystem.adapt(host.fileSystem());
         final DirectoryOwnership lock = StoreLock.take(files, dir);
         try {
-            final LogStore store = new LogStore(dir, config, new StoreFileSystem(files, LogFile.RESERVE.in(dir), lock), host, lock);
+            final LogStore store =
+                    new LogStore(dir, config, new StoreFileSystem(files, LogFile.RESERVE.in(dir), lock), host, lock);
             store.removal.cleanUpAtStartup();
             return store;
         } catch (final IOException | StorageException e) {
@@ -233,9 +240,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     private void requireOpen() {
-        if (closed) {
-            throw new IllegalStateException("store is closed: directory=" + directory + "; open it again");
-        }
+        cycles.requireOpen();
     }
 
     private StorageException failed(String what, IOException cause) {
@@ -244,8 +249,8 @@ public final class LogStore implements AutoCloseable {
 
     /**
      * Opens or creates a named log that behaves like one from {@link Log#openShared(Path, LogConfig)}: any thread may
-     * append, and it has {@linkplain Log#positions() positions}. From the first call on, the threads of the store's {@link
-     * LogRuntime} run {@link #maintain()}.
+     * append, and it has {@linkplain Log#positions() positions}. From the first call on, the threads of the store's
+     * {@link LogRuntime} run {@link #maintain()}.
      *
      * @param name a valid topic name; the log is partition 0 of that topic
      * @param config settings; the log keeps the {@linkplain LogConfig stored ones} that this does not set
@@ -274,51 +279,12 @@ public final class LogStore implements AutoCloseable {
             reserveFiles.keep(log.sizeBytes());
             log.openPositions();
             if (isShared) {
-                startMaintenance().wake();
+                cycles.runInBackground();
             }
             return log;
         } catch (final RuntimeException | Error e) {
             closeAfter(e, log.core());
             throw e;
-        }
-    }
-
-    private StoreAgent startMaintenance() {
-        final StoreAgent known = agent;
-        if (known != null) {
-            return known;
-        }
-        synchronized (maintenanceLock) {
-            requireOpen();
-            if (agent == null) {
-                final Object disk = Disks.of(host.fileSystem(), directory);
-                final StoreAgent created = new StoreAgent(
-                        host.runtime().scheduler(), disk, logs, maintenance, listeners.failureListeners(), this::cycle);
-                agent = created;
-                cleaner.takeTurns(host.runtime().turns().newTicket(disk, created::wake));
-                created.start();
-            }
-            return Objects.requireNonNull(agent);
-        }
-    }
-
-    void stopMaintenance() {
-        final StoreAgent started = agent;
-        if (started != null && Thread.holdsLock(maintenanceLock)) {
-            started.stopLater();
-        } else if (started != null) {
-            started.stop();
-        }
-    }
-
-    /** Compacts what a shared log has inherited from earlier runs, before it is closed. */
-    void catchUp(OpenLog log) {
-        if (log.isShared() && log.config().cleanupPolicy().compacts()) {
-            synchronized (maintenanceLock) {
-                if (log.owners().status().isUsable()) {
-                    cleaner.catchUp(log, clock.nowMs());
-                }
-            }
         }
     }
 
@@ -337,6 +303,10 @@ public final class LogStore implements AutoCloseable {
     void onFailure(OpenLog log, Consumer<StorageException> listener) {
         listeners.failureListeners().add(log, listener);
         log.owners().status().changed().set();
+    }
+
+    StoreCycles cycles() {
+        return cycles;
     }
 
     UUID newId() {
@@ -390,7 +360,7 @@ public final class LogStore implements AutoCloseable {
      * @param topicId the topic id
      * @param config settings; the log keeps the {@linkplain LogConfig stored ones} that this does not set
      * @param retentionLimit records at or above this offset must not be deleted: the high watermark of a replicated
-     *     log; called by any thread; negative to keep all records be deleted
+     *     log; called by any thread; negative to keep all records
      * @return the log; {@link #closeLog} or its own {@code close} closes it
      * @throws IllegalStateException if it is open
      * @throws CorruptLogException if flushed records are corrupt or missing; see {@link Log#salvage}
@@ -608,7 +578,7 @@ public final class LogStore implements AutoCloseable {
      */
     public void saveReplicaMetadata(TopicPartition tp, UUID topicId, String text) {
         Objects.requireNonNull(text, "text");
-        synchronized (maintenanceLock) {
+        synchronized (cycles) {
             requireOpen();
             try {
                 if (directories.isPresent(tp, topicId)) {
@@ -721,7 +691,7 @@ public final class LogStore implements AutoCloseable {
             throw new IllegalStateException("log is being opened: log=" + tp + "; wait for that first");
         }
         try {
-            synchronized (maintenanceLock) {
+            synchronized (cycles) {
                 requireOpen();
                 return removal.remove(tp, topicId, logs.get(tp), suffix);
             }
@@ -807,35 +777,7 @@ public final class LogStore implements AutoCloseable {
      */
     public int maintain() {
         listeners.failureListeners().run();
-        return cycle();
-    }
-
-    private int cycle() {
-        synchronized (maintenanceLock) {
-            clock.observe();
-            reserveFiles.refill();
-            final int work = closed ? 0 : maintenance.run(logs, memory, clock.nowMs());
-            // A listener may have closed the store.
-            return closed ? work : work + cleaner.run(logs.all(), clock.nowMs());
-        }
-    }
-
-    /** Compacts a log on the calling thread, excluding other maintenance. */
-    void compact(OpenLog log) {
-        final Turns.Ticket turn = host.runtime().turns().newTicket(Disks.of(host.fileSystem(), directory), () -> {});
-        try {
-            // Not under the lock, or the threads of the pass that has the turn could all be waiting for it.
-            if (log.owners().context().isStandalone()) {
-                turn.await();
-            }
-            synchronized (maintenanceLock) {
-                requireOpen();
-                clock.observe();
-                cleaner.compactNow(log);
-            }
-        } finally {
-            turn.release();
-        }
+        return cycles.run();
     }
 
     /**
@@ -853,10 +795,10 @@ public final class LogStore implements AutoCloseable {
     @SuppressWarnings("try") // Only the closing matters.
     private void release(Runnable work) {
         Headroom.requireStack();
-        closed = true;
+        cycles.close();
         awaitOpenings();
         try {
-            synchronized (maintenanceLock) {
+            synchronized (cycles) {
                 try (Closeable unused = lock) {
                     if (!isReleased) {
                         isReleased = true;
@@ -868,8 +810,8 @@ public final class LogStore implements AutoCloseable {
                 }
             }
         } finally {
-
-            stopMaintenance();
+            cycles.stopBackground();
+            JdkCaches.release();
         }
     }
 

@@ -5,6 +5,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.log.runtime.JdkCaches;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
 import java.io.IOException;
@@ -157,5 +158,6 @@ public final class ReadOnlyLog implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
+        JdkCaches.release();
     }
 }

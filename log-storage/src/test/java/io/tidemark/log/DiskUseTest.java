@@ -43,7 +43,7 @@ class DiskUseTest {
     }
 
     private Log openStandalone() {
-        return StandaloneLogRunner.openStandalone(openStore(1L << 40), FOREVER, false);
+        return StandaloneLogs.open(openStore(1L << 40), FOREVER, false);
     }
 
     private static void append(Log log, int count) {

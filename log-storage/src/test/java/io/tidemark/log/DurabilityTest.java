@@ -221,6 +221,8 @@ class DurabilityTest {
         try (LogStore store = LogStore.open(
                 root, LogStoreConfig.defaults(), stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
             final Log log = store.openShared("orders", config);
+            // Preallocation could meet the stall or the failure first.
+            store.cycles().stopBackground();
             for (int i = 0; i < 4; i++) {
                 append(log, 0, value(i));
             }

@@ -319,7 +319,7 @@ class LogRuntimeTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LogDurability.class)
+    @EnumSource
     void shouldKeepNoBufferForTheLargestRecordOfEachLog(LogDurability durability) {
         final LongSupplier direct = () -> ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                 .filter(pool -> pool.getName().equals("direct"))

@@ -40,7 +40,7 @@ class SegmentGrowthTest {
     Path root;
 
     private static Log open(Path directory, FileSystem disk, LogConfig config) {
-        return StandaloneLogRunner.openStandalone(
+        return StandaloneLogs.open(
                 LogStore.open(directory, LogStoreConfig.defaults(), disk, () -> 0, () -> 0), config, false);
     }
 

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Runs jobs at their deadlines, on daemon threads that exist only while there are jobs. Thread-safe.
  *
  * <p>One thread, the leader, waits for the next deadline. It passes that role on before it runs a job, so that a job
- * that blocks delays no other {@linkplain JobQueue queue}. Threads beyond two end when they are idle. Waking and running
- * jobs allocate nothing, so the scheduler keeps working while the heap is full.
+ * that blocks delays no other {@linkplain JobQueue queue}. Threads beyond two end when they are idle. Waking and
+ * running jobs allocate nothing, so the scheduler keeps working while the heap is full.
  */
 public final class Scheduler {
     private static final int THREADS_KEPT = 2;

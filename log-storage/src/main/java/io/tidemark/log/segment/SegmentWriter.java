@@ -86,8 +86,10 @@ public final class SegmentWriter {
 
     private final Segment segment;
     private final FileHandle file;
-    /** Holds the gathered batches. Other writes borrow one from the store. */
-    private final @Nullable ChannelWriter gatherer;
+    /** Holds the gathered batches. Every write borrows one from the store, and only a hold keeps it. */
+    private volatile @Nullable ChannelWriter gatherer;
+    /** Whether the last batch borrowed the gatherer. The appender's. */
+    private boolean isBorrowed;
 
     /** The mapping, whose reference the segment holds. The appender replaces it under the monitor. */
     private UnsafeBuffer buffer = new UnsafeBuffer();
@@ -156,7 +158,7 @@ public final class SegmentWriter {
         final int indexed = last == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(last);
         index = new IndexBuilder(
                 existing, segment.times(), segment.baseOffset(), settings.indexIntervalBytes(), size - indexed);
-        gatherer = gathers() ? new ChannelWriter() : null;
+
         allocated = size;
         initialSize = size;
         map(size);
@@ -212,7 +214,8 @@ public final class SegmentWriter {
     }
 
     public int bufferBytes() {
-        return gatherer == null ? 0 : gatherer.bufferBytes();
+        final ChannelWriter kept = gatherer;
+        return kept == null ? 0 : kept.bufferBytes();
     }
 
     public boolean isEmptyAndSmallerThan(int sizeInBytes) {
@@ -326,7 +329,7 @@ public final class SegmentWriter {
         try {
             return storeAtEnd(batch, from, length, baseOffset, leaderEpoch, stamp);
         } catch (final Error e) {
-            if (gatherer == null) {
+            if (!gathers()) {
                 // Part of the batch may be stored. As after a full disk, zeros replace it. There may be no stack for a
                 // call.
                 if (staleEnd < at + length) {
@@ -363,20 +366,39 @@ public final class SegmentWriter {
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
         final int staged = isLarge ? HEADER : length;
-        final ChannelWriter channel = gatherer == null ? segment.cache().takeChannelWriter() : gatherer;
+        final ChannelWriter channel = gathers() ? gatherer() : segment.cache().takeChannelWriter();
         try {
             channel.stage(gathered, batch, from, staged);
             channel.completeHeader(gathered, baseOffset, leaderEpoch, stamp);
             stagedMaxTimestamp = channel.maxTimestamp(gathered);
-            if (gatherer == null) {
+            if (!gathers()) {
                 write(channel, batch, from, length, staged);
             }
         } finally {
-            if (gatherer == null) {
+            if (!gathers()) {
                 segment.cache().giveBack(channel);
             }
         }
         return true;
+    }
+
+    private ChannelWriter gatherer() {
+        ChannelWriter kept = gatherer;
+        isBorrowed = kept == null;
+        if (kept == null) {
+            kept = segment.cache().takeChannelWriter();
+            gatherer = kept;
+        }
+        return kept;
+    }
+
+    /** Gives back the buffer that the last batch borrowed. Call after {@link #writeGathered}. */
+    public void returnBuffer() {
+        final ChannelWriter kept = gatherer;
+        if (isBorrowed && kept != null) {
+            gatherer = null;
+            segment.cache().giveBack(kept);
+        }
     }
 
     private boolean chooseMapping(int length) {
@@ -467,9 +489,10 @@ public final class SegmentWriter {
     }
 
     public void writeGathered() throws IOException {
-        if (gathered > 0 && gatherer != null) {
+        final ChannelWriter kept = gatherer;
+        if (gathered > 0 && kept != null) {
             final int at = segment.size();
-            gatherer.writeStaged(file, gathered, at);
+            kept.writeStaged(file, gathered, at);
             segment.publish(at + gathered);
             gathered = 0;
         }

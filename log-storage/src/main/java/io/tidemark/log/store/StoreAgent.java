@@ -16,10 +16,11 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the maintenance, the background fsyncs of a store and its failure listeners as three jobs of a {@link Scheduler}.
+ * Runs the maintenance, the background fsyncs of a store and its failure listeners as three jobs of a {@link
+ * Scheduler}.
  *
- * <p>A cycle that ran out of memory is repeated. Anything else that it throws fails the logs, because a log that silently
- * lost its maintenance would fill the disk and recover slowly.
+ * <p>A cycle that ran out of memory is repeated. Anything else that it throws fails the logs, because a log that
+ * silently lost its maintenance would fill the disk and recover slowly.
  */
 public final class StoreAgent {
     private static final long PAUSE_MIN_MS = 1;

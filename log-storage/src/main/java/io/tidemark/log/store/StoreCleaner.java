@@ -132,8 +132,8 @@ public final class StoreCleaner {
     }
 
     /**
-     * Compacts what a log that is about to be closed has inherited, so that a log that is only ever open briefly does not
-     * grow for ever. The work is bounded.
+     * Compacts what a log that is about to be closed has inherited, so that a log that is only ever open briefly does
+     * not grow for ever. The work is bounded.
      */
     public synchronized void catchUp(OpenLog log, long nowMs) {
         try {

@@ -367,7 +367,10 @@ public final class LogAppender {
                 return;
             }
             gatheredEnd = lastOffset + 1;
-            if (!isHeld || writer.gatheredBytes() >= GATHERED_MAX) {
+            if (!isHeld) {
+                writeGathered();
+                writer.returnBuffer();
+            } else if (writer.gatheredBytes() >= GATHERED_MAX) {
                 writeGathered();
             }
         } catch (final NoSpaceException e) {

@@ -1,0 +1,129 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.io.internal.ReserveFiles;
+import io.tidemark.log.runtime.Scheduler;
+import io.tidemark.log.runtime.Turns;
+import io.tidemark.log.state.StoreClock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the maintenance cycles of a store, on the caller's thread or in the background, until the store is closed.
+ * Thread-safe. Its monitor is the store's maintenance lock: it is held during a cycle, so that a close cannot unlock
+ * the directory while one is running.
+ */
+public final class StoreCycles {
+    /** What background work uses. {@code disk} identifies the store's disk, and may block. */
+    public record Background(
+            Scheduler scheduler, Turns turns, Supplier<Object> disk, FailureListeners failureListeners) {}
+
+    private final OpenLogs logs;
+    private final StoreMaintenance maintenance;
+    private final StoreCleaner cleaner;
+    private final StoreMemory memory;
+    private final ReserveFiles reserveFiles;
+
+    private final Background background;
+    private final StoreClock clock;
+    private volatile boolean isClosed;
+    private volatile @Nullable StoreAgent agent;
+
+    public StoreCycles(
+            OpenLogs logs,
+            StoreMaintenance maintenance,
+            StoreCleaner cleaner,
+            StoreMemory memory,
+            ReserveFiles reserveFiles,
+            Background background) {
+        this.logs = logs;
+        this.maintenance = maintenance;
+        this.cleaner = cleaner;
+        this.memory = memory;
+        this.reserveFiles = reserveFiles;
+
+        this.background = background;
+        clock = maintenance.clock();
+    }
+
+    public void requireOpen() {
+        if (isClosed) {
+            throw new IllegalStateException(
+                    "store is closed: directory=" + maintenance.directory() + "; open it again");
+        }
+    }
+
+    /** Makes later cycles do nothing. Does not wait for the current one. */
+    public void close() {
+        isClosed = true;
+    }
+
+    /** Runs one cycle, and returns the number of work items. */
+    public synchronized int run() {
+        clock.observe();
+        reserveFiles.refill();
+        final int work = isClosed ? 0 : maintenance.run(logs, memory, clock.nowMs());
+        // A listener may have closed the store.
+        return isClosed ? work : work + cleaner.run(logs.all(), clock.nowMs());
+    }
+
+    /** Lets the runtime's threads run the cycles, beginning with one now. */
+    public void runInBackground() {
+        final StoreAgent known = agent;
+        (known == null ? start() : known).wake();
+    }
+
+    private synchronized StoreAgent start() {
+        requireOpen();
+        final StoreAgent known = agent;
+        if (known != null) {
+            return known;
+        }
+        final Object disk = background.disk().get();
+        final StoreAgent created = new StoreAgent(
+                background.scheduler(), disk, logs, maintenance, background.failureListeners(), this::run);
+        agent = created;
+        cleaner.takeTurns(background.turns().newTicket(disk, created::wake));
+        created.start();
+        return created;
+    }
+
+    /** Ends the background cycles, and waits for the current one unless that could be waiting for the caller. */
+    public void stopBackground() {
+        final StoreAgent started = agent;
+        if (started != null && Thread.holdsLock(this)) {
+            started.stopLater();
+        } else if (started != null) {
+            started.stop();
+        }
+    }
+
+    /** Compacts a log on the calling thread, excluding other maintenance. */
+    public void compact(OpenLog log) {
+        final Turns.Ticket turn = background.turns().newTicket(background.disk().get(), () -> {});
+        try {
+            // Not under the lock, or the threads of the pass that has the turn could all be waiting for it.
+            if (log.owners().context().isStandalone()) {
+                turn.await();
+            }
+            synchronized (this) {
+                requireOpen();
+                clock.observe();
+                cleaner.compactNow(log);
+            }
+        } finally {
+            turn.release();
+        }
+    }
+
+    /** Compacts what a shared log has inherited from earlier runs, before it is closed. */
+    public void catchUp(OpenLog log) {
+        if (log.isShared() && log.config().cleanupPolicy().compacts()) {
+            synchronized (this) {
+                if (log.owners().status().isUsable()) {
+                    cleaner.catchUp(log, clock.nowMs());
+                }
+            }
+        }
+    }
+}
