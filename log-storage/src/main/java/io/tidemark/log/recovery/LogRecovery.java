@@ -138,7 +138,8 @@ public final class LogRecovery {
                 final long nextBase = i + 1 < found.size() ? found.get(i + 1).baseOffset : Long.MAX_VALUE;
                 if (evidence.isStale(mark, size, nextBase)) {
                     throw new CorruptLogException("truncation marker would remove flushed records: file="
-                            + segment.markPath() + ", endOffset=" + mark.endOffset());
+                            + segment.markPath() + ", endOffset=" + mark.endOffset() + ", expectedBytes="
+                            + mark.sizeBytes() + ", sizeBytes=" + size);
                 }
                 segment.size = (int) Math.min(size, mark.sizeBytes());
                 segment.cut(cleanup, segment.size, mark.endOffset());
