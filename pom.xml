@@ -875,7 +875,7 @@
       </build>
     </profile>
     <profile>
-      <!-- ./verify -Pcoverage writes target/site/jacoco in each module, from the test JVMs of all modules so far. -->
+      <!-- ./verify -Pcoverage writes target/site/jacoco in each module, from the test JVMs of all modules. -->
       <id>coverage</id>
       <properties>
         <argLine>-Dtidemark.coverage=true</argLine>
@@ -904,12 +904,6 @@
                     <exclude>io.tidemark.*.shaded.*</exclude>
                   </excludes>
                 </configuration>
-              </execution>
-              <execution>
-                <id>report</id>
-                <goals>
-                  <goal>report</goal>
-                </goals>
               </execution>
             </executions>
           </plugin>
