@@ -88,7 +88,7 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
         return log.bookmarkOf(position);
     }
 
-    /** Moves {@link #record()} to the next record, or returns false at the log end; see {@link LogTail#advance()}. */
+    /** Moves {@code record()} to the next record, or returns false at the log end; see {@link LogTail#advance()}. */
     @Override
     public boolean advance() {
         refresh();

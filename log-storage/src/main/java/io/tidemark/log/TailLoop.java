@@ -66,7 +66,7 @@ abstract class TailLoop {
     }
 
     /**
-     * Moves {@link #record()} to the next record and the position past it, without waiting or allocating.
+     * Moves {@code record()} to the next record and the position past it, without waiting or allocating.
      *
      * @return false at the end of the log
      * @throws OffsetOutOfRangeException if the position was deleted or truncated
