@@ -2,6 +2,7 @@ package io.tidemark.spring;
 
 import io.tidemark.spring.PropertyNames.ConfigKey;
 import io.tidemark.text.LogText;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -31,6 +32,8 @@ import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Finds the {@code tidemark.*} properties in the sources of Spring's binder. The first source that sets a key wins,
@@ -76,7 +79,7 @@ final class SourceReader {
 
     /** Names with the environment prefix come first. Those without it apply too, although the binder skips them. */
     private void read(ConfigurationPropertySource bound, PropertySource<?> source, boolean isShared) {
-        String prefix = source instanceof OriginLookup<?> lookup ? lookup.getPrefix() : null;
+        String prefix = prefixOf(source);
         Entries prefixed = new Entries(source, isShared);
         Entries plain = new Entries(source, isShared);
         boolean isListed = bound instanceof IterableConfigurationPropertySource;
@@ -98,6 +101,17 @@ final class SourceReader {
         if (!isListed || !(source instanceof SystemEnvironmentPropertySource)) {
             PropertyNames.all().forEach(key -> values.computeIfAbsent(key, absent -> lookUp(bound, key)));
         }
+    }
+
+    /** Spring Boot 3 declares the method in {@code OriginLookup}, and 4 in {@code PropertySourceInfo}. */
+    private static @Nullable String prefixOf(PropertySource<?> source) {
+        for (Class<?> type : ClassUtils.getAllInterfaces(source)) {
+            Method getPrefix = ClassUtils.getMethodIfAvailable(type, "getPrefix");
+            if (getPrefix != null && type.getName().startsWith("org.springframework.boot.")) {
+                return (String) ReflectionUtils.invokeMethod(getPrefix, source);
+            }
+        }
+        return null;
     }
 
     /** Returns the rest of a name that starts with the prefix in any spelling, or an empty string. */
