@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.agrona.concurrent.NanoClock;
 
 /**
  * Bounds a server's sockets and reply memory. At a limit the oldest connection is closed, because rejecting the newest
@@ -23,9 +24,14 @@ final class HttpConnections {
     private final Set<HttpExchange> idle = new LinkedHashSet<>();
     private final Set<HttpExchange> active = new LinkedHashSet<>();
     private final Map<HttpExchange, HttpReply> sending = new LinkedHashMap<>();
+    private final NanoClock clock;
+
+    HttpConnections(NanoClock clock) {
+        this.clock = clock;
+    }
 
     void opened(HttpExchange exchange) {
-        openedNs.put(exchange, System.nanoTime());
+        openedNs.put(exchange, clock.nanoTime());
         idle(exchange);
     }
 

@@ -22,6 +22,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.agrona.concurrent.NanoClock;
+import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
 /** Serves GET and HEAD on the thread that calls {@link #run}. The other methods are thread-safe. */
@@ -34,10 +36,13 @@ public final class HttpServer {
     private final Function<String, CompletionStage<HttpReply>> routes;
     private final Executor renderer;
     private final Consumer<Throwable> onFailure;
-    private final HttpConnections connections = new HttpConnections();
+    /** Real sockets time out in real time, whatever clock the broker has. */
+    private final NanoClock clock = SystemNanoClock.INSTANCE;
+
+    private final HttpConnections connections = new HttpConnections(clock);
     private final CompletableFuture<InetSocketAddress> bound = new CompletableFuture<>();
     private final ListeningSocket listener = new ListeningSocket(this::setUp, failure -> {});
-    private long checkAtNs = System.nanoTime();
+    private long checkAtNs = clock.nanoTime();
     private volatile @Nullable ManualIoEventLoop running;
     private volatile boolean isStopping;
 
@@ -115,7 +120,7 @@ public final class HttpServer {
 
     /** Not a timer of Netty's, which a lack of memory would cancel. */
     private void checkIfDue() {
-        long nowNs = System.nanoTime();
+        long nowNs = clock.nanoTime();
         if (nowNs - checkAtNs >= 0) {
             checkAtNs = nowNs + CYCLE_NS;
             listener.recover();
