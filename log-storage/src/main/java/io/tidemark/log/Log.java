@@ -852,7 +852,7 @@ public final class Log implements AutoCloseable {
 
     void closeLog() {
         try {
-            store.cycles().catchUp(core);
+            store.cycles().beforeClose(core);
         } finally {
             try {
                 core.close();

@@ -44,12 +44,14 @@ public final class OffsetCheckpoint {
 
     /** Replaces the file durably. */
     public void write(Map<TopicPartition, Long> offsets) throws IOException {
-        replace(encode(offsets));
+        SmallFile.replace(fileSystem, path, encode(offsets));
     }
 
     /** Replaces the file durably. */
-    void replace(String text) throws IOException {
-        SmallFile.replace(fileSystem, path, text);
+    /** The caller fsyncs the directory. */
+    void replaceUnsynced(String text) throws IOException {
+        SmallFile.prepare(fileSystem, path, text);
+        SmallFile.rename(fileSystem, path);
     }
 
     static String encode(Map<TopicPartition, Long> offsets) {

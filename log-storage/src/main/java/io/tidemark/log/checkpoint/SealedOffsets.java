@@ -66,18 +66,21 @@ public final class SealedOffsets {
         }
     }
 
-    /** Durably replaces the checksummed file, then Kafka's. Returns false if only Kafka's failed and needs a retry. */
+    /** Durably replaces both files. Returns false if only Kafka's failed and needs a retry. */
     public boolean write(Map<TopicPartition, Long> offsets) throws IOException {
         final String text = OffsetCheckpoint.encode(offsets);
-        SmallFile.replaceSealed(fileSystem, sealedFile, text);
+        SmallFile.prepare(fileSystem, sealedFile, SmallFile.sealed(text));
+        SmallFile.rename(fileSystem, sealedFile);
+        boolean isCopied = false;
         try {
-            kafkaFile.replace(text);
-            return true;
+            kafkaFile.replaceUnsynced(text);
+            isCopied = true;
         } catch (final IOException e) {
-            // Not thrown, because the authoritative file is already durable.
+            // Not thrown, because only the checksummed file is authoritative.
             failure = e;
-            return false;
         }
+        fileSystem.syncDirectory(SmallFile.parentOf(sealedFile));
+        return isCopied;
     }
 
     /**

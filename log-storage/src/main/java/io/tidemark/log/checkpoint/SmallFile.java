@@ -48,8 +48,13 @@ public final class SmallFile {
 
     /** The second half of {@link #replace}. */
     public static void commit(FileSystem fileSystem, Path path) throws IOException {
-        fileSystem.rename(temporaryOf(path), path);
+        rename(fileSystem, path);
         fileSystem.syncDirectory(parentOf(path));
+    }
+
+    /** Like {@link #commit}, for a caller that fsyncs the directory once for several files. */
+    static void rename(FileSystem fileSystem, Path path) throws IOException {
+        fileSystem.rename(temporaryOf(path), path);
     }
 
     /** Returns the file that {@link #prepare} writes. */

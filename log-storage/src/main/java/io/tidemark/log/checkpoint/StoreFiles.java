@@ -155,10 +155,8 @@ public final class StoreFiles {
         SmallFile.replaceSealed(fileSystem, LogFile.CLEAN_STOP.in(directory), stop.encode(state));
     }
 
-    /** Removes the clean shutdown marker durably: before the first write of a run. */
+    /** Removes the clean shutdown marker. That need not be durable, because the new state has invalidated it. */
     public void removeCleanStop() throws IOException {
-        if (fileSystem.delete(LogFile.CLEAN_STOP.in(directory))) {
-            fileSystem.syncDirectory(directory);
-        }
+        fileSystem.delete(LogFile.CLEAN_STOP.in(directory));
     }
 }

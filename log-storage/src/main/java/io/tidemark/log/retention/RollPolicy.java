@@ -13,7 +13,14 @@ public final class RollPolicy {
     /** While nothing can be deleted, the number of segments grows only with the logarithm of the log's size. */
     private static final int LOG_PART = 64;
 
+    private static final int CLOSED_BYTES_MIN = 32 << 20;
+
     private RollPolicy() {}
+
+    /** Whether a standalone log rolls when it is closed. An open loads the indexes of the active segment only. */
+    public static boolean isDueAtClose(long activeBytes) {
+        return activeBytes >= CLOSED_BYTES_MIN;
+    }
 
     /**
      * Returns the size of a log's next segment.

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ public record SegmentDirectory(
         FileSystem fileSystem, Path directory, MappingCache cache, int indexBytesMax, int indexIntervalBytes) {
     private static final int COPY_BYTES = 1 << 18;
 
-    /** The entries of an index as they resides in its file. */
+    /** The entries of an index as they are in its file. */
     @FunctionalInterface
     private interface EntrySource {
         int encode(int from, ByteBuffer into);
@@ -92,6 +93,19 @@ public record SegmentDirectory(
         return summary.isOf(segment.size(), header, 0) ? summary : null;
     }
 
+    /** Returns the position of a closed segment's first or last offset without loading its index, and otherwise -1. */
+    public int edgeOf(Segment segment, DirectBuffer buffer, long offset) {
+        if (!segment.isSealed()) {
+            return -1;
+        }
+        if (offset <= segment.baseOffset()) {
+            final boolean isSound = BatchOrder.sizeAt(buffer, 0, segment.size()) > 0;
+            return isSound && BatchDescriptor.lastOffset(buffer, 0) >= offset ? 0 : -1;
+        }
+        final SegmentSummary summary = readSummary(segment);
+        return summary != null && summary.lastOffset() == offset ? summary.lastPosition() : -1;
+    }
+
     /** No index has more entries than the segment has room for headers, so a huge file is not even read. */
     private static int indexSizeMax(int sizeBytes) {
         return Math.max(TimeIndex.ENTRY_BYTES, sizeBytes / 4);
@@ -147,7 +161,6 @@ public record SegmentDirectory(
         final CRC32C crc = new CRC32C();
         final ByteBuffer entries = ByteBuffer.wrap(chunk);
         try (FileHandle file = fileSystem.open(path(baseOffset, kind), OpenMode.CREATE)) {
-            file.truncate(0);
             long at = 0;
             int next = source.encode(0, entries);
             while (entries.flip().hasRemaining()) {
@@ -157,6 +170,8 @@ public record SegmentDirectory(
                 at += bytes;
                 next = source.encode(next, entries.clear());
             }
+            // Last, because freeing blocks and allocating them again takes milliseconds.
+            file.truncate(at);
         }
         return (int) crc.getValue();
     }
@@ -186,8 +201,9 @@ public record SegmentDirectory(
 
     public void writeDerived(long baseOffset, LogFile kind, ByteBuffer content) throws IOException {
         try (FileHandle file = fileSystem.open(path(baseOffset, kind), OpenMode.CREATE)) {
-            file.truncate(0);
+            final int bytes = content.remaining();
             file.write(content, 0);
+            file.truncate(bytes);
         }
     }
 

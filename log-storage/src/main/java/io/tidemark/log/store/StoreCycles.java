@@ -1,7 +1,9 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.StorageException;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.internal.ReserveFiles;
+import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.runtime.Scheduler;
 import io.tidemark.log.runtime.Turns;
 import io.tidemark.log.state.StoreClock;
@@ -116,8 +118,17 @@ public final class StoreCycles {
         }
     }
 
-    /** Compacts what a shared log has inherited from earlier runs, before it is closed. */
-    public void catchUp(OpenLog log) {
+    /** Rolls a large segment of a standalone log, and compacts what a shared log has inherited from earlier runs. */
+    public void beforeClose(OpenLog log) {
+        if (log.owners().context().isStandalone()
+                && log.owners().status().isUsable()
+                && RollPolicy.isDueAtClose(log.view().active().size())) {
+            try {
+                log.rollIfDue(true, clock.nowMs());
+            } catch (final StorageException e) {
+                // The log has failed, which its close reports.
+            }
+        }
         if (log.isShared() && log.config().cleanupPolicy().compacts()) {
             synchronized (this) {
                 if (log.owners().status().isUsable()) {

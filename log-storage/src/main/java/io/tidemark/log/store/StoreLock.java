@@ -7,6 +7,7 @@ import io.tidemark.log.io.internal.DirectoryOwnership;
 import io.tidemark.log.layout.LogFile;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 
 /** Locks a data directory against other processes and stores. */
@@ -16,7 +17,7 @@ public final class StoreLock {
 
     public static DirectoryOwnership take(FileSystem fileSystem, Path directory) {
         try {
-            fileSystem.createDirectories(directory);
+            create(fileSystem, directory);
             DirectoryLayout.requireDataDirectory(fileSystem, directory);
             final Closeable lock = fileSystem.lock(LogFile.LOCK.in(directory));
             try {
@@ -32,6 +33,35 @@ public final class StoreLock {
         } catch (final IOException e) {
             throw notOpened(directory, e);
         }
+    }
+
+    /** Makes the name of a directory that is used for the first time durable, and those of new parents. */
+    private static void create(FileSystem fileSystem, Path directory) throws IOException {
+        Path existing = directory.toAbsolutePath();
+        while (existing.getParent() != null && !fileSystem.exists(existing)) {
+            existing = existing.getParent();
+        }
+        fileSystem.createDirectories(directory);
+        // On Windows, the fsync of any new file covers the earlier changes of the volume.
+        if (fileSystem.isWindows() || fileSystem.exists(LogFile.META.in(directory))) {
+            return;
+        }
+        Path child = directory.toAbsolutePath();
+        do {
+            final Path parent = child.getParent();
+            if (parent == null) {
+                return;
+            }
+            try {
+                fileSystem.syncDirectory(parent);
+            } catch (final IOException e) {
+                // The parent may be unreadable, or a read-only file system on which the directory is mounted.
+                if (!child.equals(existing) && !(e instanceof AccessDeniedException)) {
+                    throw e;
+                }
+            }
+            child = parent;
+        } while (child.getNameCount() > existing.getNameCount());
     }
 
     public static StorageException giveBack(Closeable lock, Path directory, Exception cause) {

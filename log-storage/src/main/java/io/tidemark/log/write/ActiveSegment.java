@@ -277,6 +277,7 @@ public final class ActiveSegment {
         }
         Headroom.requireStack();
         fileCheck.requireActive();
+        flushPoint.directorySync().sync();
         final Segment segment = Segment.empty(context.files(), view.endOffset());
         try {
             rollIdleTo(segment, active);

@@ -257,10 +257,12 @@ public final class LogFlusher {
         if (writer != null) {
             writer.stop();
         }
-        force();
+        final long forcedBelow = force() > 0 ? flushPoint.flushedOffset() : Long.MIN_VALUE;
         final LogView view = segments.view();
         for (int i = 0; i < view.segmentCount(); i++) {
-            view.segment(i).force();
+            if (view.segment(i).baseOffset() >= forcedBelow) {
+                view.segment(i).force();
+            }
         }
         try {
             // Oldest first, so that a failure leaves only the last ones unsealed.
