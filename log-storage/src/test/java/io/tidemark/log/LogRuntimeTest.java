@@ -228,6 +228,20 @@ class LogRuntimeTest {
     }
 
     @Test
+    void shouldParkManyNewLogsSoon() {
+        final AtomicLong nowNs = new AtomicLong();
+        try (LogStore store = store("many", new SystemFileSystem(), nowNs::get)) {
+            final List<Log> logs = IntStream.range(0, 20)
+                    .mapToObj(i -> store.openShared("log" + i, LogConfig.defaults()))
+                    .toList();
+            logs.forEach(log -> log.append(new byte[10]));
+            store.maintain();
+            nowNs.set(TimeUnit.SECONDS.toNanos(5));
+            await(() -> logs.stream().anyMatch(log -> !log.core().active().isWriting()));
+        }
+    }
+
+    @Test
     void shouldCompactManyLogsAtOnce() throws InterruptedException {
         final List<Log> logs = IntStream.range(0, 20)
                 .mapToObj(i -> runtime.open(directory.resolve("log" + i), COMPACTED))

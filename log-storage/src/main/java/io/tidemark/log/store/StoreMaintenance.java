@@ -22,6 +22,12 @@ public final class StoreMaintenance {
     private static final long BUSY_MS = 1_000;
     /** A shared log that was not written for so long releases its mapping and its file. */
     private static final long IDLE_MS = 30_000;
+    /** Of many logs, most are written once after they are opened. A store that writes again waits for longer. */
+    private static final long FIRST_IDLE_MS = 3_000;
+
+    private static final int MANY_WRITERS = 16;
+    /** A store that is closed at once is spared a background checkpoint. */
+    private static final long FIRST_CHECKPOINT_MS = 100;
 
     private final StoreContext context;
     private final OpenWriters writers;
@@ -35,6 +41,8 @@ public final class StoreMaintenance {
     private final long retentionIntervalMs;
     private volatile boolean hasExecutor;
     private long nextWarningMs = Long.MIN_VALUE;
+    private long checkpointsFromMs = Long.MIN_VALUE;
+    private boolean hasParkedIdle;
 
     public StoreMaintenance(
             StoreContext context,
@@ -81,6 +89,7 @@ public final class StoreMaintenance {
     /** Calls a listener when a log changes. The caller holds the maintenance lock. */
     void watch(Runnable onChange) {
         changed.watch(onChange);
+        checkpointsFromMs = clock().nowMs() + FIRST_CHECKPOINT_MS;
     }
 
     /**
@@ -99,7 +108,8 @@ public final class StoreMaintenance {
         for (int i = 0; i < logs.size(); i++) {
             final OpenLog log = logs.get(i);
             if (!log.isFailed()) {
-                final boolean isIdle = quietMs >= IDLE_MS && !log.active().isWriting();
+                final boolean isIdle =
+                        (hasParkedIdle || quietMs >= IDLE_MS) && !log.active().isWriting();
                 final long checkMs = isIdle
                         ? Long.MAX_VALUE
                         : Math.max(log.active().fileCheck().dueMs(), nowMs + BUSY_PAUSE_MS);
@@ -145,7 +155,7 @@ public final class StoreMaintenance {
         }
         work += checksAll ? memory.run(all, nowMs) : 0;
         if (checksAll && changed.isWatched()) {
-            work += writers.parkIdle(all, nowMs - (memory.hasTooManyWriters() ? BUSY_MS : IDLE_MS));
+            work += parkIdle(all, memory, nowMs);
         }
         if (context.reserve().isLow()) {
             context.reserve().refresh();
@@ -153,7 +163,7 @@ public final class StoreMaintenance {
         try {
             work += retention.run(all, logs, nowMs);
             work += context.cleanup().run(directory);
-            if (checksAll) {
+            if (checksAll && nowMs >= checkpointsFromMs) {
                 work += storeMetadata.offsets().writeRecoveryPoints(open);
             }
             storeMetadata.checkpointClock();
@@ -169,6 +179,13 @@ public final class StoreMaintenance {
             warn(e, nowMs);
         }
         return work + removal.run() + scrubber.run(all, nowMs);
+    }
+
+    private int parkIdle(List<OpenLog> logs, StoreMemory memory, long nowMs) {
+        final long idleMs = !hasParkedIdle && memory.writers() > MANY_WRITERS ? FIRST_IDLE_MS : IDLE_MS;
+        final int parked = writers.parkIdle(logs, nowMs - (memory.hasTooManyWriters() ? BUSY_MS : idleMs));
+        hasParkedIdle |= parked > 0;
+        return parked;
     }
 
     private void warn(IOException cause, long nowMs) {

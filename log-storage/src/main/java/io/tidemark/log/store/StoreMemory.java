@@ -90,6 +90,11 @@ public final class StoreMemory {
     }
 
     /** Whether the stores that share the budgets have more writers than they may keep idle. */
+    /** Returns how many logs of the budgets have an open segment. */
+    long writers() {
+        return budgets.writers.get();
+    }
+
     boolean hasTooManyWriters() {
         return budgets.writers.get() > budgets.limits().writersMax();
     }
