@@ -41,10 +41,13 @@ final class JobQueue {
 
     /** Returns when the first job may start, or {@link Job#NEVER}. */
     long startNs() {
-        if (size == 0 || running == RUNNING_MAX) {
+        if (size == 0) {
             return Job.NEVER;
         }
         final long dueNs = at(0).dueNs;
+        if (running >= RUNNING_MAX) {
+            return key.equals(Scheduler.CALLBACKS) ? Math.max(dueNs, startedNs + BLOCKED_NS) : Job.NEVER;
+        }
         return running == 0 ? dueNs : Math.max(dueNs, Math.min(startedNs + BLOCKED_NS, dueNs + LATE_NS));
     }
 

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * running jobs allocate nothing, so the scheduler keeps working while the heap is full.
  */
 public final class Scheduler {
+    /** The queue of jobs that run the application's code. However many of them block, the others still start. */
+    public static final Object CALLBACKS = new Object();
+
     private static final int THREADS_KEPT = 2;
     private static final long IDLE_NS = 1_000_000_000;
     private static final long RETRY_NS = 20_000_000;
@@ -51,6 +54,8 @@ public final class Scheduler {
             }
             final Job job = new Job(task, queue);
             queue.register();
+            // A cancellation may be waiting for threads that will not end now.
+            lock.notifyAll();
             return job;
         }
     }
