@@ -1,7 +1,9 @@
 package io.tidemark.log;
 
 import io.tidemark.log.clean.LogRetention;
+import io.tidemark.log.core.DurableFutures;
 import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.core.WaitingAppends;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.read.LogReader;
@@ -16,14 +18,17 @@ import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.store.MaintenanceReminder;
 import io.tidemark.log.store.StoreSalvage;
+import io.tidemark.log.tail.OpenLogBatches;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.write.GuardedWrites;
 import io.tidemark.log.write.LogAppender;
 import io.tidemark.log.write.LogFlusher;
 import io.tidemark.log.write.WriterGuard;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.SystemNanoClock;
@@ -77,6 +82,9 @@ public final class Log implements AutoCloseable {
     private final LogRetention retention;
     private final WriterGuard ownership;
     private final LogProducers producers;
+    private final WaitingAppends waitingAppends;
+    /** Created on first use, because it needs threads. */
+    private volatile @Nullable DurableFutures durableFutures;
 
     private @Nullable LogPositions positions;
     private @Nullable MaintenanceReminder reminder;
@@ -101,6 +109,7 @@ public final class Log implements AutoCloseable {
         retention = core.retention();
         ownership = core.ownership();
         producers = new LogProducers(owners, reader, core.snapshots());
+        waitingAppends = new WaitingAppends(core);
     }
 
     OpenLog core() {
@@ -403,6 +412,30 @@ public final class Log implements AutoCloseable {
     }
 
     /**
+     * Like {@link #append(byte[], byte[])}, but waits while the {@linkplain SizeLimitException size limit} is reached
+     * or the disk is full. It flushes the log before it waits, and holds no lock meanwhile. Calls that wait are served
+     * in order.
+     *
+     * @param timeout longest wait; zero does not wait
+     * @throws DiskFullException if there is still no space after the timeout; nothing was stored
+     * @throws InvalidBatchException at once, if the record alone exceeds {@link LogStoreConfig#bytesMax()}
+     * @throws InterruptedException if the caller is interrupted while it waits; nothing was stored
+     * @throws IllegalStateException if the log is closed, also during the wait
+     * @throws StorageException if the log has failed, also during the wait
+     */
+    public long appendWaiting(byte @Nullable [] key, byte @Nullable [] value, Duration timeout)
+            throws InterruptedException {
+        return waitingAppends.append(key, value, timeout);
+    }
+
+    /**
+     * Like {@link #append(BatchBuilder)}, but waits for space; see {@link #appendWaiting(byte[], byte[], Duration)}.
+     */
+    public long appendWaiting(BatchBuilder batch, Duration timeout) throws InterruptedException {
+        return waitingAppends.append(batch, timeout);
+    }
+
+    /**
      * Like {@link #append(byte[], byte[])}, but only if the record would get the expected offset, which is returned.
      * The comparison and the append are atomic.
      *
@@ -678,6 +711,33 @@ public final class Log implements AutoCloseable {
     }
 
     /**
+     * Returns a future that completes when the record at an offset, the rest of its batch and all earlier records
+     * survive a power failure. The log flushes at once on a background thread, and shares that fsync with other futures
+     * and with {@link #flush()}. While 16,384 futures are incomplete, the call flushes before it returns. Thread-safe.
+     *
+     * <p>The future fails with a {@link StorageException} if the log fails, the record is truncated, or the log is
+     * closed without a flush. Cancelling it affects neither the record nor other futures. Callbacks run without the
+     * log's locks, on a background thread or one that waits for the future. A slow one delays the later callbacks of
+     * this log, and {@link #close()} by up to a second.
+     *
+     * @param offset inclusive, as an append returns it
+     * @throws IllegalArgumentException if it is negative, or not below the log end
+     * @throws IllegalStateException if the log is closed
+     */
+    public CompletableFuture<@Nullable Void> whenDurable(long offset) {
+        LogContext.requireOffset(offset);
+        if (durableFutures == null) {
+            Headroom.requireStack();
+            core.whileOpen(() -> {
+                if (durableFutures == null) {
+                    durableFutures = store.cycles().newDurableFutures(core);
+                }
+            });
+        }
+        return Objects.requireNonNull(durableFutures).whenDurable(offset);
+    }
+
+    /**
      * Reads whole batches in place, without copying or allocating. On Windows and on disks without sparse files, it
      * copies them, and may return less than would fit. Thread-safe.
      *
@@ -781,6 +841,18 @@ public final class Log implements AutoCloseable {
         status.requireOpen();
         return new LogTail(
                 core, new TailPosition(fromOffset, segments.view().generation(), progress.safeBelowAt(fromOffset)));
+    }
+
+    /**
+     * Opens a cursor that moves backwards. Its cost follows what it returns, not the size of the log. Thread-safe.
+     *
+     * @param offset the cursor returns the records below it; pass {@link #logEndOffset()} to begin with the newest
+     * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
+     * @throws IllegalStateException if the log is closed
+     */
+    public ReverseCursor cursorBefore(long offset) {
+        Headroom.requireStack();
+        return new ReverseCursor(new OpenLogBatches(core.owners(), reader), offset);
     }
 
     /**

@@ -91,12 +91,17 @@ public final class LogRecord {
                 break;
             }
             found.add(record);
-            bytesLeft -= heapBytes(record.key) + heapBytes(record.value);
-            for (final Header header : record.headers) {
-                bytesLeft -= OBJECT_BYTES + header.key.length() + heapBytes(header.value);
-            }
+            bytesLeft -= record.heapBytes();
         }
         return found;
+    }
+
+    long heapBytes() {
+        long bytes = heapBytes(key) + heapBytes(value);
+        for (final Header header : headers) {
+            bytes += OBJECT_BYTES + header.key.length() + heapBytes(header.value);
+        }
+        return bytes;
     }
 
     private static long heapBytes(byte @Nullable [] bytes) {

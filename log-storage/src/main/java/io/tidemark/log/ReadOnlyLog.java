@@ -8,6 +8,7 @@ import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.runtime.JdkCaches;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
+import io.tidemark.log.tail.DirectoryBatches;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -80,6 +81,12 @@ public final class ReadOnlyLog implements AutoCloseable {
         try (ReadOnlyTail tail = tail(fromOffset, TailPosition.NOT_BEGUN)) {
             return tail.take(recordsMax);
         }
+    }
+
+    /** See {@link Log#cursorBefore}. The cursor notices a deletion or truncation up to 20 ms late. */
+    public ReverseCursor cursorBefore(long offset) {
+        requireOpen();
+        return new ReverseCursor(new DirectoryBatches(reader, clock, toString(), this::requireOpen), offset);
     }
 
     /** Opens a reader that starts at the given offset and waits for new records. */

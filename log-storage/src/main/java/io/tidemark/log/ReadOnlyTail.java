@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -102,7 +101,7 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
 
     @Override
     boolean isAborted() {
-        return transactions.isAborted(this::scan, position.generation(), batch);
+        return transactions.isAborted(reader::scan, position.generation(), batch);
     }
 
     /** This tail maps nothing, so the fault is the application's. */
@@ -247,22 +246,6 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
                     batch.wrap(batches, batchAt, batches.capacity() - batchAt).sizeInBytes();
             openRecords(log);
         }
-    }
-
-    private boolean scan(long fromOffset, Predicate<RecordBatch> isLast) {
-        final RecordBatch ahead = new RecordBatch();
-        for (DirectBuffer bytes = reader.read(fromOffset, false);
-                bytes.capacity() > 0;
-                bytes = reader.read(ahead.nextOffset(), false)) {
-            boolean isFound = false;
-            for (int at = 0; at < bytes.capacity(); at += ahead.sizeInBytes()) {
-                isFound |= isLast.test(ahead.wrap(bytes, at, bytes.capacity() - at));
-            }
-            if (isFound) {
-                return true;
-            }
-        }
-        return false;
     }
 
     @Override

@@ -59,6 +59,7 @@ class StructureTest {
             "LogTail",
             "ReadOnlyTail",
             "TailLoop",
+            "ReverseCursor",
             "LogSlice",
             "LogPositions",
             "LogProducers",
@@ -71,6 +72,8 @@ class StructureTest {
     private static final Map<String, String> CALLERS = Map.ofEntries(
             Map.entry("FlushPoint.raise", "BackgroundFlush LogFlusher LogTruncation"),
             Map.entry("FlushPoint.lower", "LogTruncation"),
+            Map.entry("FlushWaiters.truncating", "LogTruncation"),
+            Map.entry("FlushWaiters.close", "OpenLog"),
             Map.entry("LogStatus.markClosed", "OpenLog"),
             Map.entry("LogSegments.publishEnd", "LogAppender"),
             Map.entry("LogSegments.startEpoch", "LogAppender"),

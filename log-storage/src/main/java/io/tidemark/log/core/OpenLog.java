@@ -408,7 +408,11 @@ public final class OpenLog implements SizeLimit.Counted {
 
     private void announceClosed() {
         status.signal().published();
-        listener.closed(this);
+        try {
+            flushPoint.waiters().close();
+        } finally {
+            listener.closed(this);
+        }
     }
 
     /**

@@ -2,6 +2,7 @@ package io.tidemark.log.readonly;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NavigableSet;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -114,6 +116,23 @@ public final class DirectoryReader {
         final Listing known = latest;
         final DirectBuffer batches = known == null ? null : readListed(known, offset, isWaiting);
         return batches != null ? batches : confirmed(listing -> tryRead(listing, offset));
+    }
+
+    /** Passes on batches from an offset, at least until one matches. Returns false if the log ends first. */
+    public boolean scan(long fromOffset, Predicate<RecordBatch> isLast) {
+        final RecordBatch ahead = new RecordBatch();
+        for (DirectBuffer bytes = read(fromOffset, false);
+                bytes.capacity() > 0;
+                bytes = read(ahead.nextOffset(), false)) {
+            boolean isFound = false;
+            for (int at = 0; at < bytes.capacity(); at += ahead.sizeInBytes()) {
+                isFound |= isLast.test(ahead.wrap(bytes, at, bytes.capacity() - at));
+            }
+            if (isFound) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** A cheap hint that nothing was appended at the offset. It does not notice truncations or missing files. */

@@ -11,6 +11,7 @@ public final class FlushPoint {
     private final LogSignal signal;
     private final LowerBounds bounds;
     private final DirectorySync directorySync;
+    private final FlushWaiters waiters = new FlushWaiters(this::flushedOffset);
     private volatile long flushedOffset;
 
     FlushPoint(SegmentDirectory files, LogStatus status, LowerBounds bounds, long flushedOffset) {
@@ -22,6 +23,10 @@ public final class FlushPoint {
 
     public long flushedOffset() {
         return flushedOffset;
+    }
+
+    public FlushWaiters waiters() {
+        return waiters;
     }
 
     public LowerBounds bounds() {
@@ -48,6 +53,7 @@ public final class FlushPoint {
         }
         flushedOffset = Math.max(before, offset);
         signal.published();
+        waiters.flushed(offset);
     }
 
     /** Lowers the flushed offset in memory, if it is higher. */

@@ -9,6 +9,7 @@ import io.tidemark.log.retention.SizeLimitPolicy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -38,6 +39,10 @@ public final class SizeLimit {
     private final Supplier<? extends List<? extends Counted>> logs;
     private final AtomicLong keptBytes = new AtomicLong();
     private final AtomicBoolean hasRejected = new AtomicBoolean();
+    private final Object changeLock = new Object();
+    /** Guarded by {@code changeLock}. */
+    private long changes;
+
     private volatile boolean isStale = true;
     private volatile long segmentBytesMax = Long.MAX_VALUE;
 
@@ -108,9 +113,45 @@ public final class SizeLimit {
         segmentBytesMax = Math.max(LogConfig.EXTENT_BYTES_MIN, bytesMax / SEGMENTS / Math.max(1, limited));
     }
 
-    /** Call after a change of the open logs, their policies or their sizes. */
+    /** Returns the open logs that share the limit. */
+    public List<? extends Counted> logs() {
+        return logs.get();
+    }
+
+    public long bytesMax() {
+        return bytesMax;
+    }
+
+    /** Call after a change of the open logs, their policies or their sizes. Wakes the appends that wait for space. */
     public void invalidate() {
         isStale = true;
+        synchronized (changeLock) {
+            changes++;
+            changeLock.notifyAll();
+        }
+    }
+
+    /** Call after a batch was counted but not stored. */
+    public void recountLater() {
+        isStale = true;
+    }
+
+    /** Returns the number of {@linkplain #invalidate changes}. */
+    public long changes() {
+        synchronized (changeLock) {
+            return changes;
+        }
+    }
+
+    /** Waits for a change after the given number, and returns whether there was one. May return early. */
+    @SuppressWarnings("WaitNotInLoop") // The caller has the loop.
+    public boolean awaitChange(long known, long timeoutNs) throws InterruptedException {
+        synchronized (changeLock) {
+            if (changes == known) {
+                TimeUnit.NANOSECONDS.timedWait(changeLock, timeoutNs);
+            }
+            return changes != known;
+        }
     }
 
     /** Returns whether an append was rejected since the last call. */

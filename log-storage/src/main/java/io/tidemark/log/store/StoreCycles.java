@@ -1,6 +1,7 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.StorageException;
+import io.tidemark.log.core.DurableFutures;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.retention.RollPolicy;
@@ -98,6 +99,10 @@ public final class StoreCycles {
         } else if (started != null) {
             started.stop();
         }
+    }
+
+    public DurableFutures newDurableFutures(OpenLog log) {
+        return new DurableFutures(log, background.scheduler(), background.disk().get());
     }
 
     /** Compacts a log on the calling thread, excluding other maintenance. */

@@ -46,6 +46,7 @@ public final class TailWindow {
     }
 
     private final CRC32C crc = new CRC32C();
+    private final PendingFault fault = new PendingFault();
     private final UnsafeBuffer mapped = new UnsafeBuffer(EMPTY);
     private final AtomicReference<@Nullable MappedFile> lease = new AtomicReference<>();
     private final AtomicReference<@Nullable MappedFile> keptCopy = new AtomicReference<>();
@@ -61,9 +62,6 @@ public final class TailWindow {
     private int readEnd;
     private int length;
     private int stepBytes = STEP_BYTES_MIN;
-
-    @SuppressWarnings("UnusedVariable") // keeps the compiler from removing an allocation
-    private int sink;
 
     private volatile boolean isMapped;
     private volatile boolean isAbandoned;
@@ -224,12 +222,9 @@ public final class TailWindow {
         return copy.getLong(count - Long.BYTES) != mark;
     }
 
-    /**
-     * Makes the JVM throw the error of an earlier fault here instead of in the application's code. It does so when a
-     * thread returns from its runtime, which allocates every array of arrays whose length is not a constant.
-     */
+    /** See {@link PendingFault}. */
     public void throwPendingFault() {
-        sink += new byte[bytes.length & 1][0].length;
+        fault.raise();
     }
 
     /** Makes every reader verify the segment again. */

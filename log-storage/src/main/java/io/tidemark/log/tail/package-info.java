@@ -1,5 +1,6 @@
 /**
- * What tails keep between reads: verified bytes, the thread that uses them, and where named readers began.
+ * What tails keep between reads: verified bytes, the thread that uses them, and where named readers began. Also
+ * the search and the sources of a reverse cursor.
  *
  * <p>Internal: not part of the API.
  */

@@ -201,11 +201,16 @@ public final class LogAppender {
         if (sizeLimit.appliesTo(settings.config())) {
             sizeLimit.take(context.partition(), length);
         }
-        rollForSizeLimit();
-        startEpoch(leaderEpoch);
-        final boolean isStamped = rules.timestampType() == TimestampType.APPEND_TIME
-                || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index), rules.timestampDifferenceMax());
-        store(batch, index, length, baseOffset, leaderEpoch, isStamped);
+        try {
+            rollForSizeLimit();
+            startEpoch(leaderEpoch);
+            final boolean isStamped = rules.timestampType() == TimestampType.APPEND_TIME
+                    || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index), rules.timestampDifferenceMax());
+            store(batch, index, length, baseOffset, leaderEpoch, isStamped);
+        } catch (final RuntimeException e) {
+            sizeLimit.recountLater();
+            throw e;
+        }
         announceMarker(batch, index);
         return baseOffset;
     }

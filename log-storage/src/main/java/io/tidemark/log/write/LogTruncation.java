@@ -162,6 +162,7 @@ public final class LogTruncation {
             discardFiles(active, split);
             throw context.noDescriptor("log cannot be truncated", e);
         }
+        flushPoint.waiters().truncating(view.generation(), kept == 0 ? 0 : newEnd);
         activeSegment.abandonWriter();
         snapshots.truncateTo(newEnd);
         for (int i = view.segmentCount() - 1; i >= kept; i--) {

@@ -1,0 +1,76 @@
+package io.tidemark.log.tail;
+
+import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.readonly.DirectoryReader;
+import java.util.function.Predicate;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.NanoClock;
+import org.agrona.concurrent.UnsafeBuffer;
+
+/** Copies batches from the files of a log that another process may be writing. */
+public final class DirectoryBatches implements BatchSource {
+    private static final long REFRESH_NS = 20_000_000;
+
+    private final DirectoryReader reader;
+    private final NanoClock clock;
+    private final String name;
+    private final Runnable requireOpen;
+    private final long generation;
+    private long startOffset;
+    private long truncatedTo;
+    private long checkedNs;
+
+    public DirectoryBatches(DirectoryReader reader, NanoClock clock, String name, Runnable requireOpen) {
+        this.reader = reader;
+        this.clock = clock;
+        this.name = name;
+        this.requireOpen = requireOpen;
+        generation = reader.truncations().generation();
+    }
+
+    @Override
+    public DirectBuffer read(long fromOffset, long belowOffset) {
+        final DirectBuffer batches = reader.read(fromOffset, false);
+        int length = 0;
+        while (length < batches.capacity() && BatchDescriptor.baseOffset(batches, length) < belowOffset) {
+            length += (int) BatchDescriptor.sizeInBytes(batches, length);
+        }
+        return length == 0 ? new UnsafeBuffer(new byte[0]) : new UnsafeBuffer(batches, 0, length);
+    }
+
+    @Override
+    public boolean scan(long fromOffset, Predicate<RecordBatch> isLast) {
+        return reader.scan(fromOffset, isLast);
+    }
+
+    @Override
+    public long check(long offset, boolean mustBeCurrent) {
+        requireOpen.run();
+        if (mustBeCurrent || clock.nanoTime() - checkedNs > REFRESH_NS) {
+            startOffset = reader.startOffset();
+            truncatedTo = reader.truncations().lowestEndSince(generation);
+            checkedNs = clock.nanoTime();
+        }
+        if (truncatedTo < offset) {
+            throw new OffsetOutOfRangeException(name, offset, startOffset, endOffset(), truncatedTo);
+        }
+        return startOffset;
+    }
+
+    @Override
+    public long endOffset() {
+        return reader.endOffset();
+    }
+
+    @Override
+    public OffsetOutOfRangeException outOfRange(long offset) {
+        return new OffsetOutOfRangeException(name, offset, reader.startOffset(), endOffset());
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+}
