@@ -6,6 +6,7 @@ import io.tidemark.log.format.AppendTimeStamp;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
@@ -19,10 +20,10 @@ final class ChannelWriter {
 
     private ByteBuffer staged = ByteBuffer.allocate(0);
     private final UnsafeBuffer stagedBuffer = new UnsafeBuffer(staged);
-    /** The array or buffer that {@link #view} shows. */
-    private @Nullable Object viewed;
+    /** The array or buffer that {@link #lastView} shows. Both are weak, because a pooled writer outlives the log. */
+    private WeakReference<Object> viewed = new WeakReference<>(staged);
 
-    private ByteBuffer view = staged;
+    private WeakReference<ByteBuffer> lastView = new WeakReference<>(staged);
 
     /** Copies a batch, or just its header, to the staging buffer. Keeps the bytes before {@code at}. */
     void stage(int at, DirectBuffer batch, int from, int length) {
@@ -60,9 +61,12 @@ final class ChannelWriter {
     void write(FileHandle file, DirectBuffer source, int from, int length, int position) throws IOException {
         final byte[] array = source.byteArray();
         final Object memory = array != null ? array : source.byteBuffer();
-        if (memory != viewed) {
+        ByteBuffer view = lastView.get();
+        if (view == null || memory != viewed.get()) {
             view = array != null ? ByteBuffer.wrap(array) : source.byteBuffer().duplicate();
-            viewed = memory;
+            final WeakReference<ByteBuffer> created = new WeakReference<>(view);
+            viewed = new WeakReference<>(memory);
+            lastView = created;
         }
         final int start = from + source.wrapAdjustment();
         int done = 0;

@@ -89,12 +89,12 @@ public final class StoreMemory {
         ownWriters = writers;
     }
 
-    /** Whether the stores that share the budgets have more writers than they may keep idle. */
     /** Returns how many logs of the budgets have an open segment. */
     long writers() {
         return budgets.writers.get();
     }
 
+    /** Returns whether the stores that share the budgets have more writers than they may keep idle. */
     boolean hasTooManyWriters() {
         return budgets.writers.get() > budgets.limits().writersMax();
     }
