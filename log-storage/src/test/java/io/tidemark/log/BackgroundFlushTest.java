@@ -302,6 +302,80 @@ class BackgroundFlushTest {
         store.abandon();
     }
 
+    /** Flushes once in whole, and appends until the next flush, which is one of a range, is due. */
+    private Log logWithRangeDue(LogStore store, LogConfig config) {
+        assumeFalse(disk.isWindows(), "files are not mapped on Windows");
+        final Log log = store.openLog(ORDERS, TOPIC, config);
+        append(log, 20);
+        maintainForASecond(store);
+        assertEquals(0, disk.rangeForces());
+        append(log, 20);
+        return log;
+    }
+
+    @Test
+    void shouldFlushARangeOnlyWhileTheSizeOfTheFileIsDurable() throws IOException {
+        final LogConfig config = LogConfig.builder().segmentBytes(2 << 20).build();
+        try (LogStore store = open("data", disk, FLUSH_BYTES)) {
+            final Log log = logWithRangeDue(store, config);
+            maintainForASecond(store);
+            assertEquals(1, disk.rangeForces());
+            assertEquals(TestBatches.records(log, 0), afterPowerFailure(config));
+
+            // Beyond the first mapping, so that the file grows.
+            append(log, 1100);
+            maintainForASecond(store);
+            assertEquals(1, disk.rangeForces());
+            assertEquals(TestBatches.records(log, 0), afterPowerFailure(config));
+
+            append(log, 20);
+            maintainForASecond(store);
+            assertEquals(2, disk.rangeForces());
+            assertEquals(log.logEndOffset(), log.flushedOffset());
+            assertEquals(TestBatches.records(log, 0), afterPowerFailure(config));
+        }
+    }
+
+    @Test
+    void shouldFailTheLogIfTheFlushOfARangeFails() {
+        final LogStore store = open("data", disk, FLUSH_BYTES);
+        final Log log = logWithRangeDue(store, LARGE);
+        disk.failNth(Call.FORCE, BackgroundFlushTest::isSegment, 1, new IOException("injected"));
+        maintainForASecond(store);
+        assertTrue(log.isFailed());
+        assertEquals(20, log.flushedOffset());
+        store.abandon();
+    }
+
+    @Test
+    void shouldTruncateDuringTheFlushOfARange() throws Exception {
+        try (LogStore store = open("data", stalled.fileSystem(), FLUSH_BYTES)) {
+            final Log log = logWithRangeDue(store, LARGE);
+            final Thread flush = stallFlush(store);
+
+            log.truncateTo(25);
+            append(log, 20);
+            finish(flush);
+            assertEquals(1, disk.rangeForces());
+            assertTrue(log.flushedOffset() <= 25);
+
+            log.flush();
+            assertEquals(TestBatches.records(log, 0), afterPowerFailure(LARGE));
+        }
+    }
+
+    @Test
+    void shouldFlushRangesOfARealFile() {
+        try (LogStore store = open("data", new SystemFileSystem(), FLUSH_BYTES)) {
+            final Log log = store.openLog(ORDERS, TOPIC, LARGE);
+            for (int round = 1; round <= 3; round++) {
+                append(log, 20);
+                maintainForASecond(store);
+                assertEquals(20L * round, log.flushedOffset());
+            }
+        }
+    }
+
     @Test
     void shouldFlushAStandaloneLogByDefault() {
         try (Log log = Log.open(root.resolve("standalone"))) {

@@ -66,6 +66,7 @@ final class CrashScript {
     private @Nullable LogStore store;
     private @Nullable Log log;
     private long appended;
+    private LogStoreConfig storeConfig = STORE_CONFIG;
 
     CrashScript(Path directory, FileSystem fileSystem, LogConfig config) {
         this.directory = directory;
@@ -75,9 +76,13 @@ final class CrashScript {
 
     /** Opens a data directory with a clock that makes recovery point checkpoints always due. */
     static LogStore open(Path directory, FileSystem fileSystem) {
+        return open(directory, fileSystem, STORE_CONFIG);
+    }
+
+    private static LogStore open(Path directory, FileSystem fileSystem, LogStoreConfig config) {
         final long[] now = {0};
         return LogStore.open(
-                directory, STORE_CONFIG, fileSystem, SystemEpochClock.INSTANCE, () -> now[0] += 10_000_000_000L);
+                directory, config, fileSystem, SystemEpochClock.INSTANCE, () -> now[0] += 10_000_000_000L);
     }
 
     /** Does it all. The store is closed at the end, however it comes. */
@@ -103,7 +108,7 @@ final class CrashScript {
     }
 
     void openStore() {
-        store = open(directory, fileSystem);
+        store = open(directory, fileSystem, storeConfig);
     }
 
     void openLog() {
@@ -243,6 +248,23 @@ final class CrashScript {
 
     void maintain() {
         store().maintain();
+    }
+
+    /** Opens the store again, so that maintenance flushes every byte. */
+    void enableBackgroundFlush() {
+        storeConfig = LogStoreConfig.builder().flushBytes(1).build();
+        closeStore();
+        openStore();
+    }
+
+    /** Expects whatever the log then reports as flushed to survive. */
+    void flushInBackground() {
+        for (int i = 0; i < 3; i++) {
+            maintain();
+            final long end = log().flushedOffset();
+            flushed = new ArrayList<>(
+                    lines.stream().filter(line -> offsetOf(line) < end).toList());
+        }
     }
 
     void beginEpoch(int epoch) {

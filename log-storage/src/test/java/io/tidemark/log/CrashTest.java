@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -147,6 +148,43 @@ class CrashTest {
         final CrashWalk walk = new CrashWalk(seed, config, 2, 1);
         walk.run(CrashTest::ofAllSizes);
         assertTrue(walk.points.get() > 100 / CrashWalk.STEPS, () -> "points=" + walk.points);
+    }
+
+    /** Background flushes of the active segment, around a roll, a truncation and a restart. */
+    private static void flushedInBackground(CrashScript script) {
+        script.enableBackgroundFlush();
+        script.openLog();
+        appendAndFlushInBackground(script, 6);
+        script.truncateAfter(script.size() - 3);
+        appendAndFlushInBackground(script, 3);
+        script.restart();
+        appendAndFlushInBackground(script, 2);
+    }
+
+    private static void appendAndFlushInBackground(CrashScript script, int rounds) {
+        for (int round = 0; round < rounds; round++) {
+            for (int i = 0; i < 20; i++) {
+                script.append(0);
+            }
+            script.flushInBackground();
+        }
+    }
+
+    // D-01, D-07: a flush of the written range covers every record below the flushed offset.
+    @Test
+    void shouldRecoverFromACrashAtEveryStepOfBackgroundFlushes() {
+        final LogConfig config = LogConfig.builder()
+                .segmentBytes(16 * 1024)
+                .batchBytesMax(1024)
+                .retentionAge(LogConfig.FOREVER)
+                .build();
+        System.err.println(
+                "seed=" + seed + "; replay: mvn -pl log-storage test -Dtest=CrashTest -D" + SEED + "=" + seed);
+        final CrashWalk walk = new CrashWalk(seed, config, 1, 1);
+        walk.run(CrashTest::flushedInBackground);
+        assertTrue(
+                new FaultyFileSystem().isWindows() || walk.rangeForces.get() >= 5,
+                () -> "rangeForces=" + walk.rangeForces);
     }
 
     // D-10, D-14, ST-12, ST-32: records that are deleted go from the oldest on, and never above the high watermark; a

@@ -27,6 +27,9 @@ final class CrashWalk {
     /** Recovered directories. */
     final AtomicLong images = new AtomicLong();
 
+    /** Flushes of a range in one whole run of the script. */
+    final AtomicLong rangeForces = new AtomicLong();
+
     private static final Path DATA = Path.of("/data");
     /** More than any file of a script has. */
     private static final int FILE_BYTES_MAX = 1 << 13;
@@ -62,6 +65,7 @@ final class CrashWalk {
     void run(CrashScript.Steps steps) {
         final FaultyFileSystem whole = new FaultyFileSystem(newDisk(), seed);
         new CrashScript(DATA, whole, config).run(steps);
+        rangeForces.set(whole.rangeForces());
         final long count = whole.calls();
         LongStream.rangeClosed(1, count + 1)
                 .filter(step -> (seed + step) % STEPS == 0)

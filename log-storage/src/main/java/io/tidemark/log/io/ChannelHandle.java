@@ -28,6 +28,9 @@ final class ChannelHandle implements FileHandle {
     /** After this many fsyncs the second descriptor stays open. Files that are rarely flushed keep only one. */
     private static final int FSYNCS_TO_KEEP_CHANNEL = 4;
 
+    /** There, msync is an fdatasync of a range of the file. Elsewhere it may leave the bytes in the disk's cache. */
+    private static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
+
     private final Path path;
     private final OpenMode mode;
     private final @Nullable Object fileKey;
@@ -199,6 +202,19 @@ final class ChannelHandle implements FileHandle {
                 keepOrClose(second);
             }
         }
+    }
+
+    @Override
+    public void forceRange(MappedFile mapping, int length) throws IOException {
+        try {
+            if (IS_LINUX && !isInDoubt && mapping.tryForce(length)) {
+                return;
+            }
+        } catch (final Error e) {
+            isInDoubt = true;
+            throw e;
+        }
+        force();
     }
 
     /** Returns null if the file was moved or no descriptor is left; neither prevents an undisturbed fsync. */

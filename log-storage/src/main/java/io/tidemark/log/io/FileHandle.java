@@ -50,6 +50,18 @@ public interface FileHandle extends Closeable {
     void force() throws IOException;
 
     /**
+     * Flushes at least the first bytes of the file, however they were written. It need not flush the file's size, so
+     * they are durable only as far as the size that the last {@link #force()} found. The default flushes everything.
+     *
+     * @param mapping a writable mapping of these bytes, on which the caller holds a reference
+     * @param length the number of bytes
+     * @throws IOException as {@link #force()} does; any write to the file may then be lost
+     */
+    default void forceRange(MappedFile mapping, int length) throws IOException {
+        force();
+    }
+
+    /**
      * Maps the file from its beginning. A writable mapping makes a shorter file longer, without blocks.
      *
      * @param size bytes to map, 1 or more; for a read-only mapping not more than the file has

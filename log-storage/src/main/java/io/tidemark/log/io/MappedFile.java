@@ -1,5 +1,7 @@
 package io.tidemark.log.io;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -90,6 +92,19 @@ public final class MappedFile {
      */
     public MappedFile evictedWhen(BooleanSupplier condition) {
         return new MappedFile(bytes, buffer, this::release, condition);
+    }
+
+    /** Calls msync on the first bytes. Returns false for a mapping on which that has no effect. Requires a reference. */
+    boolean tryForce(int length) throws IOException {
+        if (!(bytes instanceof MappedByteBuffer mapped) || mapped.isReadOnly()) {
+            return false;
+        }
+        try {
+            mapped.force(0, length);
+            return true;
+        } catch (final UncheckedIOException e) {
+            throw e.getCause();
+        }
     }
 
     /** Acquires a reference, or returns false if the file is already unmapped. */

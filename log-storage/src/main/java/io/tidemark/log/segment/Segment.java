@@ -189,6 +189,12 @@ public final class Segment {
         return current != null && indexes.offsetsInMemory() != null && current.tryRetain() ? current : null;
     }
 
+    /** Like {@link #acquire()}, but returns null unless a writer uses the mapping. */
+    synchronized @Nullable MappedFile acquireWritable() {
+        final MappedFile current = mapping;
+        return isWritable && pinned && current != null && current.tryRetain() ? current : null;
+    }
+
     /** Returns where the search for an offset starts, or -1 if the index is not in memory. Requires a lease. */
     public int scanStart(long offset) {
         final OffsetIndex known = indexes.offsetsInMemory();

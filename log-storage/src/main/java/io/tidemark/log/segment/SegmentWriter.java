@@ -311,6 +311,14 @@ public final class SegmentWriter {
         }
     }
 
+    /**
+     * Returns a reference of the mapping if batches are stored into it, or else null. It covers every size of the
+     * segment that was read before. Thread-safe.
+     */
+    public @Nullable MappedFile acquireIfStoring() {
+        return isStoring && !settings.isGathering() ? segment.acquireWritable() : null;
+    }
+
     /** Whether batches are buffered until {@link #writeGathered}. */
     public boolean gathers() {
         return !isCopyOnWrite && settings.isGathering();

@@ -18,6 +18,10 @@ final class SharedHandle implements FileHandle {
     private final AtomicInteger users = new AtomicInteger(1);
     /** Guarded by this. */
     private @Nullable IOException failure;
+    /** Counts the writable mappings, each of which may have made the file longer. */
+    private final AtomicInteger resizes = new AtomicInteger();
+    /** The count when the last fsync of the whole file began. Guarded by this. */
+    private int forcedResizes = -1;
 
     SharedHandle(FileHandle file) {
         this.file = file;
@@ -30,12 +34,28 @@ final class SharedHandle implements FileHandle {
     }
 
     @Override
-    public synchronized void force() throws IOException {
+    public void force() throws IOException {
+        force(null, 0);
+    }
+
+    /** Flushes the whole file instead if its size may not be durable, so that the range always is. */
+    @Override
+    public void forceRange(MappedFile mapping, int length) throws IOException {
+        force(mapping, length);
+    }
+
+    private synchronized void force(@Nullable MappedFile mapping, int length) throws IOException {
         if (failure != null) {
             throw new IOException("an earlier fsync of the file failed: " + failure.getMessage(), failure);
         }
+        final int resizesNow = resizes.get();
         try {
-            file.force();
+            if (mapping != null && resizesNow == forcedResizes) {
+                file.forceRange(mapping, length);
+            } else {
+                file.force();
+                forcedResizes = resizesNow;
+            }
         } catch (final NoDescriptorException e) {
             throw e;
         } catch (final IOException e) {
@@ -66,7 +86,12 @@ final class SharedHandle implements FileHandle {
 
     @Override
     public MappedFile map(int size, boolean writable) throws IOException {
-        return file.map(size, writable);
+        final MappedFile mapping = file.map(size, writable);
+        if (writable) {
+            // Afterwards, because an fsync that began meanwhile may have missed the new size.
+            resizes.incrementAndGet();
+        }
+        return mapping;
     }
 
     @Override

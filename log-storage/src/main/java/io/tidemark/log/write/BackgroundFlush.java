@@ -1,10 +1,12 @@
 package io.tidemark.log.write;
 
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.state.FlushPoint;
 import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
@@ -169,7 +171,11 @@ public final class BackgroundFlush {
             fsyncsInFlight.incrementAndGet();
         }
         try (file) {
-            file.force();
+            if (isRolled) {
+                file.force();
+            } else {
+                forceActive(file, segment, size);
+            }
         } catch (final NoSpaceException e) {
             throw new IOException("fsync found no space: file=" + segment.path(), e);
         } finally {
@@ -187,6 +193,24 @@ public final class BackgroundFlush {
                 segment.seal();
             }
             return isRolled;
+        }
+    }
+
+    /**
+     * Leaves out the preallocated part of a segment that is written through its mapping. An fsync would write those
+     * zeros and write-protect their pages, and the appender would then take a fault on each.
+     */
+    private void forceActive(FileHandle file, Segment segment, int size) throws IOException {
+        final SegmentWriter writer = active.writer();
+        final MappedFile mapping = writer != null && writer.segment() == segment ? writer.acquireIfStoring() : null;
+        if (mapping == null) {
+            file.force();
+            return;
+        }
+        try {
+            file.forceRange(mapping, size);
+        } finally {
+            mapping.release();
         }
     }
 

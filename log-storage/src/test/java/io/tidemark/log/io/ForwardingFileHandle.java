@@ -48,6 +48,12 @@ public class ForwardingFileHandle implements FileHandle {
     }
 
     @Override
+    public void forceRange(MappedFile mapping, int length) throws IOException {
+        beforeCall.run();
+        file.forceRange(mapping, length);
+    }
+
+    @Override
     public MappedFile map(int size, boolean writable) throws IOException {
         beforeCall.run();
         return file.map(size, writable);

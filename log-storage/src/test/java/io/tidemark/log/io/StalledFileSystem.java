@@ -61,6 +61,12 @@ public final class StalledFileSystem {
                 stallIf(Call.FORCE, path);
                 super.force();
             }
+
+            @Override
+            public void forceRange(MappedFile mapping, int length) throws IOException {
+                stallIf(Call.FORCE, path);
+                super.forceRange(mapping, length);
+            }
         };
     }
 

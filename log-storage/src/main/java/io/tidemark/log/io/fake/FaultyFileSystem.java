@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A call can fail once ({@link #failNth}, {@link #failAt}) or until {@link #heal()} ({@link #failAll}, {@link
  * #fillDisk}). The process can crash in any mutating call ({@link #crashAt}), and reads and writes can be short ({@link
  * #transferParts}). A failed write leaves some of its bytes. After a failed fsync, pages are clean but not durable
- * until they are written again. An injected {@link Error} represents a fault in a mapping, which the JVM throws
+ * until they are written again. A flush of a range covers neither other sectors nor the file's size. An injected {@link Error} represents a fault in a mapping, which the JVM throws
  * asynchronously, outside the class that caused it.
  *
  * <p>With {@link #enforceWindowsRules()}, or the system property {@code tidemark.fake.windows}, it behaves like Windows
@@ -86,6 +86,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
     private final Map<Call, Long> callsByKind = new EnumMap<>(Call.class);
     private long writtenBytes;
     private long readBytes;
+    private long rangeForces;
     private long calls;
     private long crashAt = Long.MAX_VALUE;
 
@@ -185,6 +186,11 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
 
     public synchronized long calls(Call call) {
         return callsByKind.getOrDefault(call, 0L);
+    }
+
+    /** Returns how many successful calls of the kind {@link Call#FORCE} flushed only a range. */
+    public synchronized long rangeForces() {
+        return rangeForces;
     }
 
     /** Excludes writes through mappings. */
@@ -622,6 +628,29 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
 
         @Override
         public void force() throws IOException {
+            enterForce();
+            synchronized (FaultyFileSystem.this) {
+                node.forced(opened.isMappedForWriting() ? node.withoutMappedWrites(content()) : content());
+            }
+        }
+
+        @Override
+        public void forceRange(MappedFile mapping, int length) throws IOException {
+            if (mapping.isUnmapped() || length > mapping.buffer().capacity()) {
+                throw new IllegalArgumentException("range is not mapped: file=" + path + ", length=" + length);
+            }
+            if (isWindows()) {
+                force();
+                return;
+            }
+            enterForce();
+            synchronized (FaultyFileSystem.this) {
+                rangeForces++;
+                node.forcedRange(content(), length);
+            }
+        }
+
+        private void enterForce() throws IOException {
             if (mode == OpenMode.READ) {
                 windows.reject(path, "fsync a file through a read-only handle");
             }
@@ -634,9 +663,6 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
                     node.forceFailed(content(), random);
                 }
                 throw e;
-            }
-            synchronized (FaultyFileSystem.this) {
-                node.forced(opened.isMappedForWriting() ? node.withoutMappedWrites(content()) : content());
             }
         }
 

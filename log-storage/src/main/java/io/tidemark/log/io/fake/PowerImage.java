@@ -123,6 +123,28 @@ final class PowerImage {
             journal.commit(journalEnd);
         }
 
+        /**
+         * Like {@link #forced}, for the sectors of the first bytes. The size and the journal are not flushed, so bytes
+         * beyond the durable size may still be lost.
+         */
+        void forcedRange(byte[] content, int length) {
+            final byte[] next = durable.clone();
+            for (int sector = 0; sector < sectors(Math.min(length, Math.min(next.length, content.length))); sector++) {
+                if (!isClean(content, sector)) {
+                    final int from = sector * SECTOR;
+                    System.arraycopy(sector(content, sector), 0, next, from, Math.min(SECTOR, next.length - from));
+                    versions.remove(sector);
+                }
+            }
+            durable = next;
+        }
+
+        /** Whether a failed fsync has marked the sector's page clean, and it is unchanged since. */
+        private boolean isClean(byte[] content, int sector) {
+            final byte[] clean = cleanPages.get(sector / (PAGE / SECTOR));
+            return clean != null && Arrays.equals(clean, page(content, sector / (PAGE / SECTOR)));
+        }
+
         /** Returns the contents without the sectors that changed only through a mapping. */
         byte[] withoutMappedWrites(byte[] content) {
             final byte[] written = Arrays.copyOf(durable, content.length);
@@ -185,8 +207,7 @@ final class PowerImage {
         }
 
         private byte[] newer(byte[] live, int sector, SplittableRandom random) {
-            final byte[] clean = cleanPages.get(sector / (PAGE / SECTOR));
-            if (clean != null && Arrays.equals(clean, page(live, sector / (PAGE / SECTOR)))) {
+            if (isClean(live, sector)) {
                 return sector(durable, sector);
             }
             final List<byte[]> known = versions.getOrDefault(sector, List.of());
