@@ -38,6 +38,9 @@ import org.agrona.DirectBuffer;
  * marker in the log are returned.
  */
 public final class LogTail extends TailLoop implements AutoCloseable {
+    private static final int ONE_BATCH = 1;
+    private static final int SECOND_READ_BYTES = 4096;
+
     private final OpenLog log;
     private final LogContext context;
     private final LogStatus status;
@@ -59,7 +62,13 @@ public final class LogTail extends TailLoop implements AutoCloseable {
     /** Where the last read starts in its segment. */
     private int readFrom;
 
+    /** Reads start short and grow, because finding the end of a long one costs as much as a seek. */
+    private int readBytes = ONE_BATCH;
+
     private long readEnd;
+    /** Whether the last read found nothing. The tail then holds no memory, and rereads only after a change. */
+    private boolean isAtEnd;
+
     private boolean isInPlace;
 
     LogTail(OpenLog log, TailPosition position) {
@@ -118,6 +127,7 @@ public final class LogTail extends TailLoop implements AutoCloseable {
         enter();
         discard();
         window.shrink();
+        readBytes = ONE_BATCH;
         position.reset(offset, segments.view().generation(), progress.safeBelowAt(offset));
         guard.leave();
     }
@@ -188,11 +198,16 @@ public final class LogTail extends TailLoop implements AutoCloseable {
     @Override
     void leave() {
         window.rest();
-        guard.leave();
+        if (!isAtEnd) {
+            guard.leave();
+        }
     }
 
     @Override
     long find() {
+        if (isAtEnd && !hasChanged()) {
+            return -1;
+        }
         if (isTorn
                 || !guard.isEntered()
                 || segments.view() != checkedView
@@ -220,16 +235,20 @@ public final class LogTail extends TailLoop implements AutoCloseable {
             openedAt = cursor.batchIndex();
             batchAt = cursor.batchEnd();
         }
+        isAtEnd = false;
         boolean isFound = false;
         try {
             isFound = findNext();
             if (!isFound) {
+                // The guard stays entered, which spares the next record its monitor. A close has nothing to release.
+                discard();
+                isAtEnd = true;
                 return -1;
             }
-            cursor.follow(openedAt, cursor.buffer() == batches ? batchesEnd : 0);
+            cursor.follow(openedAt, cursor.buffer() == batches ? batchesEnd : 0, isInPlace);
             return cursor.offset();
         } finally {
-            if (!isFound) {
+            if (!isFound && !isAtEnd) {
                 discard();
                 guard.leave();
             }
@@ -279,6 +298,7 @@ public final class LogTail extends TailLoop implements AutoCloseable {
         cursor.finish();
         window.clear();
         hasRead = false;
+        isAtEnd = false;
         batchAt = 0;
         batchesEnd = 0;
     }
@@ -328,13 +348,19 @@ public final class LogTail extends TailLoop implements AutoCloseable {
         }
         discard();
         // Captured before the read, so that any later change is detected.
+        final long generation = position.generation();
         readEnd = visibleEnd();
         final long safeBelow = progress.safeBelow();
         try {
-            if (!reader.readAt(position, isFlushedOnly, slice)) {
+            if (!reader.readAt(position, isFlushedOnly, readBytes, slice)) {
+                if (position.generation() != generation) {
+                    // That end may be from before the truncation, and the log may grow back to it.
+                    readEnd = Log.NO_OFFSET;
+                }
                 return false;
             }
             position.onRead(context.partition(), safeBelow, skipsLost ? 0 : progress.removedBelow());
+            readBytes = readBytes == ONE_BATCH ? SECOND_READ_BYTES : Integer.MAX_VALUE;
             readFrom = slice.index();
             window.begin(slice);
             hasRead = true;

@@ -44,6 +44,8 @@ public final class RecordCursor {
     private int batchIndex;
 
     private int batchesEnd;
+    /** Whether those bytes are read in place, where a change after their verification need not be noticed. */
+    private boolean isTrusted;
 
     RecordCursor() {}
 
@@ -67,7 +69,8 @@ public final class RecordCursor {
     }
 
     /** Lets {@link #tryNext} continue from the current uncompressed batch to the verified ones that follow it. */
-    void follow(int index, int end) {
+    void follow(int index, int end, boolean isInPlace) {
+        isTrusted = isInPlace && buffer.byteArray() == null;
         batchIndex = index;
         batchesEnd = end;
     }
@@ -102,7 +105,7 @@ public final class RecordCursor {
         if (left == 0) {
             return tryNextBatch(batches, limit, end, offsetMin);
         }
-        final int recordEnd = record.read(batches, next, limit, delta + 1, lastDelta - left + 1);
+        final int recordEnd = record.read(batches, next, limit, delta + 1, lastDelta - left + 1, isTrusted);
         if (recordEnd < 0 || (left == 1 && recordEnd != limit)) {
             return -1;
         }
@@ -139,7 +142,7 @@ public final class RecordCursor {
         }
         final int batchEnd = index + BatchDescriptor.LENGTH_OVERHEAD + length;
         final int recordEnd =
-                record.read(batches, index + BatchDescriptor.HEADER_LENGTH, batchEnd, 0, last - count + 1);
+                record.read(batches, index + BatchDescriptor.HEADER_LENGTH, batchEnd, 0, last - count + 1, isTrusted);
         if (recordEnd < 0 || (count == 1 && recordEnd != batchEnd)) {
             return -1;
         }

@@ -81,8 +81,7 @@ final class CrashScript {
 
     private static LogStore open(Path directory, FileSystem fileSystem, LogStoreConfig config) {
         final long[] now = {0};
-        return LogStore.open(
-                directory, config, fileSystem, SystemEpochClock.INSTANCE, () -> now[0] += 10_000_000_000L);
+        return LogStore.open(directory, config, fileSystem, SystemEpochClock.INSTANCE, () -> now[0] += 10_000_000_000L);
     }
 
     /** Does it all. The store is closed at the end, however it comes. */

@@ -282,7 +282,10 @@ class InPlaceReadTest {
                     readToEnd(tail);
                 }
                 tail.seek(0);
-                assertTrue(tail.advance());
+                // Beyond the two short reads that follow a seek.
+                while (tail.position() < 20) {
+                    assertTrue(tail.advance());
+                }
                 final byte[] content = Files.readAllBytes(firstSegment(data));
                 try (RandomAccessFile file =
                         new RandomAccessFile(firstSegment(data).toFile(), "rw")) {

@@ -19,6 +19,9 @@ public final class RecordFields {
     /** The bytes before the key in {@link #readCommon}. */
     private static final int PREFIX_BYTES_MAX = 8;
 
+    /** From this length on, a read of the byte after a value stops the CPU from prefetching the value. */
+    private static final int LONG_VALUE_BYTES = 256;
+
     private int number;
     private long timestampDelta;
     private int offsetDelta;
@@ -55,9 +58,18 @@ public final class RecordFields {
      * @return the first index after the record, or a negative number for {@link #defectOf}
      */
     public int read(DirectBuffer buffer, int index, int limit, int deltaMin, int deltaMax) {
+        return read(buffer, index, limit, deltaMin, deltaMax, false);
+    }
+
+    /**
+     * Reads a record, and may check less if its bytes were verified before.
+     *
+     * @param isTrusted whether a single byte after a long value is taken to be the header count 0, the only valid one
+     */
+    public int read(DirectBuffer buffer, int index, int limit, int deltaMin, int deltaMax, boolean isTrusted) {
         final int end = index < 0 || limit > buffer.capacity()
                 ? UNCOMMON
-                : readCommon(buffer.byteArray(), buffer.addressOffset(), index, limit);
+                : readCommon(buffer.byteArray(), buffer.addressOffset(), index, limit, isTrusted);
         return end >= 0 && offsetDelta >= deltaMin && offsetDelta <= deltaMax
                 ? end
                 : readAny(buffer, index, limit, deltaMin, deltaMax);
@@ -70,7 +82,7 @@ public final class RecordFields {
      *
      * @param array with {@code address}, the memory of a buffer that has the range from the index to the limit
      */
-    private int readCommon(byte @Nullable [] array, long address, int index, int limit) {
+    private int readCommon(byte @Nullable [] array, long address, int index, int limit, boolean isTrusted) {
         if (limit - index < PREFIX_BYTES_MAX) {
             return UNCOMMON;
         }
@@ -104,7 +116,7 @@ public final class RecordFields {
         if (value < 0
                 || Math.min(decode(key), decode(value)) < -1
                 || value >> 1 != end - 1 - at
-                || RawMemory.getByte(array, end - 1) != 0) {
+                || (!(isTrusted && end - at > LONG_VALUE_BYTES) && RawMemory.getByte(array, end - 1) != 0)) {
             return UNCOMMON;
         }
         timestampDelta = decode(timestamp);

@@ -4,6 +4,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.segment.BatchOrder;
+import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
@@ -19,6 +20,8 @@ import org.agrona.DirectBuffer;
  * allocation-free unless there is a gap.
  */
 public final class CheckedWalk {
+    private static final int PAGE_BYTES = 4096;
+
     private final LogContext context;
     private final LogSegments segments;
 
@@ -36,11 +39,16 @@ public final class CheckedWalk {
         int at = entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);
         long expected = at == 0 ? segment.baseOffset() : BatchDescriptor.baseOffset(buffer, at);
         int previous = BatchOrder.NO_POSITION;
+        int prefetched = buffer instanceof FileView ? Integer.MAX_VALUE : -1;
         while (at < size) {
             final int bytes = sizeIfInOrder(segment, buffer, at, size, expected);
             if (bytes > 0 && BatchDescriptor.lastOffset(buffer, at) < offset) {
                 previous = at;
                 expected = BatchDescriptor.lastOffset(buffer, at) + 1;
+                if (at > prefetched) {
+                    prefetched = at | (PAGE_BYTES - 1);
+                    prefetch(buffer, at, bytes, offset - expected + 1, Math.min(prefetched, size - 1));
+                }
                 at += bytes;
             } else if (bytes > 0 && isFound(segment, buffer, previous, at, size, offset)) {
                 return at;
@@ -58,6 +66,23 @@ public final class CheckedWalk {
             throw segment.checksumMismatch(previous);
         }
         return size;
+    }
+
+    /**
+     * Loads the places at which the next headers are if their batches are as long as this one. These cache misses
+     * overlap, whereas the walk takes them in turn. It stays in the batch's page, so it adds no I/O and no fault.
+     */
+    private static void prefetch(DirectBuffer buffer, int at, int bytes, long batchesMax, int lastInPage) {
+        int sum = 0;
+        long next = (long) at + bytes;
+        for (long i = 0; i < batchesMax && next + BatchDescriptor.BASE_TIMESTAMP <= lastInPage; i++) {
+            sum += buffer.getByte((int) next) + buffer.getByte((int) next + BatchDescriptor.BASE_TIMESTAMP);
+            next += bytes;
+        }
+        if (sum == Integer.MIN_VALUE) {
+            // Never true, but the compiler would remove loads that nothing depends on.
+            Thread.onSpinWait();
+        }
     }
 
     /** A changed length or last offset can put the offset into a gap, or into an earlier batch. */

@@ -34,6 +34,8 @@ public final class LogReader {
     private static final int COPIED_WALK_BYTES = 64 << 10;
 
     private static final int SCAN_BYTES = 64 << 10;
+    /** Up to this distance, following the batch headers costs less than a search in the index. */
+    private static final int UNINDEXED_BYTES_MAX = 4096;
 
     private final LogContext context;
     private final LogStatus status;
@@ -114,9 +116,10 @@ public final class LogReader {
     /**
      * Reads the next batches of a sequential reader.
      *
+     * @param wantedBytes limits a read of mapped batches after its first
      * @throws OffsetOutOfRangeException also if the log was truncated below the position and has grown back
      */
-    public boolean readAt(TailPosition position, boolean isFlushedOnly, SliceLease into) {
+    public boolean readAt(TailPosition position, boolean isFlushedOnly, int wantedBytes, SliceLease into) {
         while (true) {
             status.requireOpen();
             final long generation = segments.view().generation();
@@ -125,7 +128,8 @@ public final class LogReader {
             }
             final long limit = isFlushedOnly ? flushPoint.flushedOffset() : Long.MAX_VALUE;
             try {
-                final int maxBytes = context.files().cache().canMap() ? WALK_BYTES : COPIED_WALK_BYTES;
+                final int maxBytes =
+                        context.files().cache().canMap() ? Math.min(wantedBytes, WALK_BYTES) : COPIED_WALK_BYTES;
                 final boolean isFound = read(position.offset(), maxBytes, limit, into);
                 if (segments.view().generation() == generation) {
                     return isFound;
@@ -205,14 +209,16 @@ public final class LogReader {
         int at = from;
         long nextOffset = baseOffset;
         // Skip ahead by the index, as far as no offset needs a check.
-        final long entry = segment.entryAtPosition(buffer, Math.min(target, ordered), size);
+        final long entry = Math.min(target, size) - from <= UNINDEXED_BYTES_MAX
+                ? OffsetIndex.NO_ENTRY
+                : segment.entryAtPosition(buffer, Math.min(target, ordered), size);
         if (entry != OffsetIndex.NO_ENTRY
                 && OffsetIndex.position(entry) > from
                 && segment.baseOffset() + OffsetIndex.relativeOffset(entry) < bound) {
             at = OffsetIndex.position(entry);
             nextOffset = BatchDescriptor.baseOffset(buffer, at);
         }
-        while (at < size && nextOffset < bound) {
+        while (at < size && nextOffset < bound && (at == from || at < target)) {
             final int bytes = walk.sizeIfInOrder(segment, buffer, at, size, nextOffset);
             if (bytes < 0 || (at > from && at + (long) bytes > target)) {
                 break;
@@ -355,7 +361,7 @@ public final class LogReader {
         final RecordBatch batch = new RecordBatch();
         final TailPosition next = new TailPosition(fromOffset, segments.view().generation(), TailPosition.NOT_BEGUN);
         try (SliceLease slice = new SliceLease()) {
-            while (next.offset() < toOffset && readAt(next, false, slice)) {
+            while (next.offset() < toOffset && readAt(next, false, WALK_BYTES, slice)) {
                 int at = slice.index();
                 final int end = at + slice.length();
                 while (at < end) {

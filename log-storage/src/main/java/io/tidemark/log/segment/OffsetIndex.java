@@ -17,6 +17,7 @@ public final class OffsetIndex {
     /** Returned when no entry fits. */
     public static final long NO_ENTRY = -1;
 
+    private static final int GUESS_RADIUS = 4;
     private static final VarHandle COUNT;
 
     static {
@@ -73,6 +74,15 @@ public final class OffsetIndex {
         final int n = entryCount();
         int low = 0;
         int high = n - 1;
+        final int last = n > GUESS_RADIUS ? relativeOffset(entries.get(high)) : 0;
+        if (relativeOffset >= 0 && relativeOffset < last) {
+            // Offsets often grow evenly. Each bound moves only if its entry confirms the guess.
+            final int guess = (int) (relativeOffset * n / last);
+            final int below = Math.max(0, guess - GUESS_RADIUS);
+            final int above = Math.min(high, guess + GUESS_RADIUS);
+            low = relativeOffset(entries.get(below)) <= relativeOffset ? below : low;
+            high = relativeOffset(entries.get(above)) > relativeOffset ? above : high;
+        }
         while (low <= high) {
             final int middle = (low + high) >>> 1;
             if (relativeOffset(entries.get(middle)) <= relativeOffset) {

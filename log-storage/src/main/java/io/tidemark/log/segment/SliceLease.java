@@ -66,6 +66,12 @@ public final class SliceLease implements AutoCloseable {
         return held;
     }
 
+    /** Like {@link #close}, but the reference to the {@linkplain #held() mapping} becomes the caller's. */
+    public void handOver() {
+        forget();
+        mapping = null;
+    }
+
     /** Empties the slice but preserves index + length for the next read. */
     private void forget() {
         index += length;

@@ -22,8 +22,13 @@ public final class VerifiedBytes {
     }
 
     /** Returns a position up to which the bytes from this one on are verified. It may be beyond the segment's end. */
-    public synchronized int endOf(int position) {
-        return position >= appendedFrom ? Integer.MAX_VALUE : endOf(ranges, position);
+    public int endOf(int position) {
+        if (position >= appendedFrom) {
+            return Integer.MAX_VALUE;
+        }
+        synchronized (this) {
+            return endOf(ranges, position);
+        }
     }
 
     /** Like {@link #endOf}, for batches whose offsets are right, whether or not they were checksummed. */
@@ -46,9 +51,11 @@ public final class VerifiedBytes {
     }
 
     /** Remembers batches whose checksums matched. */
-    public synchronized void add(int from, int to) {
+    public void add(int from, int to) {
         if (from < appendedFrom) {
-            ranges = with(ranges, from, to);
+            synchronized (this) {
+                ranges = with(ranges, from, to);
+            }
         }
     }
 

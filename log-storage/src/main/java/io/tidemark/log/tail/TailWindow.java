@@ -66,7 +66,7 @@ public final class TailWindow {
     private volatile boolean isMapped;
     private volatile boolean isAbandoned;
 
-    /** Places an empty window before the batches of a read. Takes a lease, while the caller still holds its own. */
+    /** Places an empty window before the batches of a read. Takes over its lease. */
     public void begin(SliceLease read) {
         clear();
         final MappedFile file = read.held();
@@ -75,7 +75,8 @@ public final class TailWindow {
         origin = read.origin();
         start = read.index();
         readEnd = start + read.length();
-        retain();
+        read.handOver();
+        lease.setRelease(file);
         // Nothing else keeps a copy of a segment while the window rests.
         if (read.source().isCopied() && file.tryRetain()) {
             keptCopy.set(file);
@@ -145,7 +146,8 @@ public final class TailWindow {
 
     private void showMapped(DirectBuffer file, int count) {
         final int last = count - Long.BYTES;
-        for (int at = 0; at < last; at += PAGE_BYTES) {
+        // Tries the end of each page, because an early read of its start keeps the CPU from prefetching the rest.
+        for (int at = PAGE_BYTES - Long.BYTES - start % PAGE_BYTES; at < last; at += PAGE_BYTES) {
             copyFrom(file, start + at, Long.BYTES);
         }
         copyFrom(file, start + last, Long.BYTES);
@@ -239,7 +241,7 @@ public final class TailWindow {
             if (mapping == null || !mapping.tryRetain()) {
                 return false;
             }
-            lease.set(mapping);
+            lease.setRelease(mapping);
         }
         return true;
     }
