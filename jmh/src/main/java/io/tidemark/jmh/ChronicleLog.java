@@ -7,24 +7,40 @@ import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.ExcerptTailer;
 import net.openhft.chronicle.queue.RollCycles;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
+import org.agrona.CloseHelper;
+import org.jspecify.annotations.Nullable;
 
-/** A Chronicle queue for comparison, without fsync, batches or checksums. Not thread-safe. */
+/** A Chronicle queue for comparison, without fsync, batches or checksums. One thread may append while one reads. */
 final class ChronicleLog implements AutoCloseable {
     private final ChronicleQueue queue;
     private final ExcerptAppender appender;
-    private final ExcerptTailer tailer;
     private final Bytes<?> value;
     private final Bytes<?> read;
+    private @Nullable ExcerptTailer tailer;
     private long firstIndex = Long.MAX_VALUE;
 
     ChronicleLog(Path directory, int valueBytes) {
+        this(directory, valueBytes, RollCycles.FAST_DAILY.defaultIndexSpacing());
+    }
+
+    /** Indexes one record in {@code indexSpacing}. */
+    ChronicleLog(Path directory, int valueBytes, int indexSpacing) {
         queue = SingleChronicleQueueBuilder.binary(directory)
                 .rollCycle(RollCycles.FAST_DAILY)
+                .indexSpacing(indexSpacing)
                 .build();
         appender = queue.createAppender();
-        tailer = queue.createTailer();
         value = Bytes.allocateDirect(new byte[valueBytes]);
         read = Bytes.allocateDirect(valueBytes);
+        read.singleThreadedCheckDisabled(true);
+    }
+
+    private ExcerptTailer tailer() {
+        if (tailer == null) {
+            tailer = queue.createTailer();
+            tailer.singleThreadedCheckDisabled(true);
+        }
+        return tailer;
     }
 
     void append(int count) {
@@ -33,12 +49,16 @@ final class ChronicleLog implements AutoCloseable {
         }
     }
 
+    /** Reads the next record, and returns whether there was one. */
+    boolean poll() {
+        return tailer().readBytes(read.clear());
+    }
+
     /** Reads the next record, wrapping around at the end, and returns its size. */
     long next() {
-        read.clear();
-        if (!tailer.readBytes(read)) {
-            tailer.toStart();
-            tailer.readBytes(read);
+        if (!poll()) {
+            tailer().toStart();
+            poll();
         }
         return read.readRemaining();
     }
@@ -49,17 +69,15 @@ final class ChronicleLog implements AutoCloseable {
             // Known as soon as there is a record.
             firstIndex = queue.firstIndex();
         }
-        if (!tailer.moveToIndex(firstIndex + number)) {
+        if (!tailer().moveToIndex(firstIndex + number) || !poll()) {
             throw new IllegalStateException("no record: number=" + number + ", firstIndex=" + firstIndex);
         }
-        read.clear();
-        tailer.readBytes(read);
         return read.readRemaining();
     }
 
     @Override
     public void close() {
-        tailer.close();
+        CloseHelper.close(tailer);
         appender.close();
         queue.close();
         value.releaseLast();

@@ -2,6 +2,7 @@ package io.tidemark.jmh;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.LogTail;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
+import org.openjdk.jmh.infra.BenchmarkParams;
 
 /**
  * Measures the time to find the batch at a random offset and read its first record.
@@ -29,6 +31,9 @@ import org.openjdk.jmh.annotations.Warmup;
  * index (about 15 steps), then a scan of up to one index interval (4 KiB). Offsets use a fixed seed, and the
  * log is in the page cache. Bursts of {@value #BURST} reads are timed. Chronicle looks up a record by index and copies
  * it.
+ *
+ * <p>The methods that end in {@code Seek} move an open reader and copy the record. Tidemark also verifies its checksum.
+ * Chronicle then indexes every 16th record instead of every 256th, which is close to Tidemark's spacing at 100 B.
  */
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -71,6 +76,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
         private final RecordBatch batch = new RecordBatch();
         private BenchmarkDirectory directory;
         private Log log;
+        private LogTail tail;
 
         public TidemarkState() {}
 
@@ -80,11 +86,13 @@ public class RandomReadBenchmark extends PeerBenchmark {
             FilledLogs.fillTidemark(directory.path(), benchmark.logBytes(), 1, benchmark.valueBytes);
             log = FilledLogs.open(directory.path());
             log.forEachBatch(0, log.logEndOffset(), RecordBatch::ensureValid);
+            tail = log.tail(0);
         }
 
         @TearDown(Level.Trial)
         public void close() throws IOException {
             slice.close();
+            tail.close();
             log.close();
             directory.delete();
         }
@@ -103,6 +111,20 @@ public class RandomReadBenchmark extends PeerBenchmark {
         long sum = 0;
         for (int i = 0; i < BURST; i++) {
             sum += state.read(random.nextLong(records));
+        }
+        return sum;
+    }
+
+    @Benchmark
+    public long tidemarkSeek(TidemarkState state) {
+        long sum = 0;
+        for (int i = 0; i < BURST; i++) {
+            long offset = random.nextLong(records);
+            state.tail.seek(offset);
+            if (!state.tail.advance()) {
+                throw new IllegalStateException("no record: offset=" + offset);
+            }
+            sum += state.tail.record().valueLength();
         }
         return sum;
     }
@@ -155,9 +177,12 @@ public class RandomReadBenchmark extends PeerBenchmark {
         public ChronicleState() {}
 
         @Setup(Level.Trial)
-        public void open(RandomReadBenchmark benchmark) throws IOException {
+        public void open(RandomReadBenchmark benchmark, BenchmarkParams params) throws IOException {
             directory = new BenchmarkDirectory();
-            log = FilledLogs.chronicle(directory.path(), benchmark.logBytes(), 1, benchmark.valueBytes);
+            log = params.getBenchmark().endsWith("Seek")
+                    ? new ChronicleLog(directory.path(), benchmark.valueBytes, 16)
+                    : new ChronicleLog(directory.path(), benchmark.valueBytes);
+            log.append(Math.toIntExact(FilledLogs.records(benchmark.logBytes(), 1, benchmark.valueBytes)));
         }
 
         @TearDown(Level.Trial)
@@ -174,5 +199,10 @@ public class RandomReadBenchmark extends PeerBenchmark {
             sum += state.log.at(random.nextLong(records));
         }
         return sum;
+    }
+
+    @Benchmark
+    public long chronicleSeek(ChronicleState state) {
+        return chronicle(state);
     }
 }

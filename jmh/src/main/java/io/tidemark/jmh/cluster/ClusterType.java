@@ -8,28 +8,17 @@ import org.jspecify.annotations.Nullable;
 /** A system and its process layout. */
 public enum ClusterType {
     /** Three broker JVMs and a client JVM. */
-    TIDEMARK_TCP(null, Option.FSYNC, Option.KEYED, Option.RETENTION, Option.GZIP),
+    TIDEMARK_TCP(null, Option.FSYNC, Option.RETENTION),
     /** The same, with mutual TLS on every connection to a broker. */
     TIDEMARK_TLS(null, Option.FSYNC),
-    /** The same without TLS, and with a round trip of 10 ms. */
-    TIDEMARK_DISTANT(null),
-    /** The same on loopback, with every topic on one broker that has a slow disk. */
-    TIDEMARK_SLOW_DISK(null, Option.COLD_READ),
-    /** Three broker JVMs, with the producer in the leader's. */
-    TIDEMARK_EMBEDDED(null, Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
-    TIDEMARK_ONE_JVM(
-            null, Option.FSYNC, Option.COUNTER, Option.COUNTER_READ, Option.SHORT_HISTORY, Option.LONG_HISTORY),
+    TIDEMARK_ONE_JVM(null, Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
     /** The same, with threads that yield briefly before they park. */
     TIDEMARK_YIELDING(null),
     /** Three broker JVMs and a JVM with Kafka's client. */
     TIDEMARK_LISTENER(null),
     /** Three broker JVMs and a client JVM. */
-    KAFKA("kafka", Option.KEYED, Option.RETENTION, Option.GZIP),
-    /** The same, with a round trip of 10 ms. */
-    KAFKA_DISTANT("kafka"),
-    /** The same on loopback, with every topic on one broker that has a slow disk. */
-    KAFKA_SLOW_DISK("kafka", Option.COLD_READ),
+    KAFKA("kafka", Option.RETENTION),
     /** Three nodes in one JVM; tasks are applied at the leader. */
     JRAFT("jraft", Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
     /** Three nodes in one JVM; the client reaches the leader through shared memory. */
@@ -55,21 +44,14 @@ public enum ClusterType {
     }
 
     RunningCluster start(Path directory) throws Exception {
-        Site site = new Site(
-                directory,
-                switch (this) {
-                    case TIDEMARK_DISTANT, KAFKA_DISTANT -> Site.Kind.DISTANT;
-                    case TIDEMARK_SLOW_DISK, KAFKA_SLOW_DISK -> Site.Kind.SLOW_DISK;
-                    default -> Site.Kind.LOOPBACK;
-                });
+        Site site = new Site(directory);
         return switch (this) {
-            case TIDEMARK_TCP, TIDEMARK_DISTANT, TIDEMARK_SLOW_DISK -> new TidemarkCluster(site, 0);
+            case TIDEMARK_TCP -> new TidemarkCluster(site, 0);
             case TIDEMARK_TLS -> TidemarkCluster.withTls(site);
-            case TIDEMARK_EMBEDDED -> new TidemarkCluster(site, 1);
             case TIDEMARK_ONE_JVM -> new TidemarkCluster(site, 3);
             case TIDEMARK_YIELDING -> TidemarkCluster.yielding(site);
             case TIDEMARK_LISTENER -> new KafkaClients(site, ListenerCluster.start(site));
-            case KAFKA, KAFKA_DISTANT, KAFKA_SLOW_DISK -> new KafkaClients(site, KafkaCluster.start(site));
+            case KAFKA -> new KafkaClients(site, KafkaCluster.start(site));
             case JRAFT -> new JraftCluster(directory);
             case AERON -> new AeronNodes(directory);
         };

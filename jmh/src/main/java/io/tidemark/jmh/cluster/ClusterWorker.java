@@ -42,7 +42,6 @@ public final class ClusterWorker {
                 node.destroyForcibly();
                 node.onExit().join();
             });
-            Startup.await("the slow disk to be unmounted", () -> !SlowDisk.isMounted(directory));
             IoUtil.delete(directory.toFile(), true);
         }));
         RunningCluster cluster = type.start(directory);

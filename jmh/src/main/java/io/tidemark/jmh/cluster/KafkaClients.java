@@ -1,7 +1,5 @@
 package io.tidemark.jmh.cluster;
 
-import java.io.IOException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,12 +9,9 @@ import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Kafka's admin client and producer, with the same settings for Kafka's brokers and for Tidemark's listener. */
@@ -48,7 +43,7 @@ final class KafkaClients implements RunningCluster {
     public Sender open(Load load, Runnable onCommit) throws Exception {
         String topic = "bench-" + topics++;
         Map<Integer, List<Integer>> assignment = new HashMap<>();
-        site.assignment(load.partitions(), false).forEach(replicas -> assignment.put(assignment.size(), replicas));
+        Site.assignment(load.partitions(), false).forEach(replicas -> assignment.put(assignment.size(), replicas));
         admin.createTopics(List.of(new NewTopic(topic, assignment).configs(load.topicSettings())))
                 .all()
                 .get();
@@ -56,11 +51,8 @@ final class KafkaClients implements RunningCluster {
         Map<String, Object> config = new HashMap<>();
         config.put("bootstrap.servers", bootstrap);
         config.put("acks", "all");
-        // With keys, every partition needs an open batch, and the producer's buffer has 32 MiB.
-        boolean hasManyBatches = load.option() == Load.Option.KEYED && load.partitions() > 100;
-        config.put("batch.size", isBatched && !hasManyBatches ? 256 << 10 : 16 << 10);
+        config.put("batch.size", isBatched ? 256 << 10 : 16 << 10);
         config.put("linger.ms", isBatched ? 10 : 0);
-        config.put("compression.type", load.option() == Load.Option.GZIP ? "gzip" : "none");
         config.put("retry.backoff.ms", 20);
         config.put("send.buffer.bytes", -1);
         var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
@@ -70,9 +62,7 @@ final class KafkaClients implements RunningCluster {
     private final class TopicSender implements Sender {
         private final KafkaProducer<byte[], byte[]> producer;
         private final String topic;
-        private final Load load;
-        private final byte[][] keys;
-        private final byte[][] values;
+        private final byte[] value;
         private final Callback callback;
         private final AtomicLong committed = new AtomicLong();
         private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
@@ -82,11 +72,9 @@ final class KafkaClients implements RunningCluster {
                 throws Exception {
             this.producer = producer;
             this.topic = topic;
-            this.load = load;
-            keys = load.newKeys();
-            values = load.newValues();
+            value = load.newValue();
             for (var first : IntStream.range(0, load.partitions())
-                    .mapToObj(partition -> producer.send(new ProducerRecord<>(topic, partition, null, values[0])))
+                    .mapToObj(partition -> producer.send(new ProducerRecord<>(topic, partition, null, value)))
                     .toList()) {
                 first.get();
             }
@@ -100,8 +88,7 @@ final class KafkaClients implements RunningCluster {
 
         @Override
         public void send() {
-            byte[] key = keys.length == 0 ? null : keys[(int) sent & (keys.length - 1)];
-            var record = new ProducerRecord<>(topic, key, values[(int) sent & (values.length - 1)]);
+            var record = new ProducerRecord<byte[], byte[]>(topic, value);
             var unused = producer.send(record, sent++ % RECORDS_PER_LATENCY == 0 ? timedCallback() : callback);
         }
 
@@ -120,41 +107,12 @@ final class KafkaClients implements RunningCluster {
 
         @Override
         public void sendAndWait() throws Exception {
-            producer.send(new ProducerRecord<>(topic, values[0]), callback).get();
+            producer.send(new ProducerRecord<>(topic, value), callback).get();
         }
 
         @Override
         public void flush() {
             producer.flush();
-        }
-
-        @Override
-        public Reader coldReader() throws IOException {
-            SlowDisk.evict(site.dataDirectory(0), topic);
-            var consumer = new KafkaConsumer<>(
-                    Map.<String, Object>of(
-                            "bootstrap.servers",
-                            bootstrap,
-                            "receive.buffer.bytes",
-                            -1,
-                            "auto.offset.reset",
-                            "earliest"),
-                    new ByteArrayDeserializer(),
-                    new ByteArrayDeserializer());
-            consumer.assign(IntStream.range(0, load.partitions())
-                    .mapToObj(i -> new TopicPartition(topic, i))
-                    .toList());
-            return new Reader() {
-                @Override
-                public int poll() {
-                    return consumer.poll(Duration.ofMillis(100)).count();
-                }
-
-                @Override
-                public void close() {
-                    consumer.close();
-                }
-            };
         }
 
         @Override

@@ -23,7 +23,7 @@ final class KafkaCluster {
             }
             Jvm.startNode(directory, KafkaCluster.class, file.toString(), clusterId);
         }
-        return Startup.HOST + ":" + site.advertisedPort(0);
+        return Startup.HOST + ":" + site.port(0);
     }
 
     /** Formats and runs one broker. Reflection keeps the server and Scala out of the build. */
@@ -45,11 +45,11 @@ final class KafkaCluster {
         properties.setProperty("node.id", Integer.toString(id));
         properties.setProperty("process.roles", id == 0 ? "broker,controller" : "broker");
         properties.setProperty("listeners", id == 0 ? listener + ",CONTROLLER://" + controller : listener);
-        properties.setProperty("advertised.listeners", "PLAINTEXT://" + Startup.HOST + ":" + site.advertisedPort(id));
+        properties.setProperty("advertised.listeners", listener);
         properties.setProperty("controller.listener.names", "CONTROLLER");
         properties.setProperty("controller.quorum.voters", "0@" + controller);
         properties.setProperty("log.dirs", site.dataDirectory(id).toString());
-        properties.setProperty("min.insync.replicas", Integer.toString(Math.min(2, site.replicas())));
+        properties.setProperty("min.insync.replicas", "2");
         properties.setProperty("auto.create.topics.enable", "false");
         properties.setProperty("num.network.threads", Integer.toString(Math.min(3, cores)));
         properties.setProperty("num.io.threads", Integer.toString(Math.min(8, cores)));

@@ -1,10 +1,8 @@
 package io.tidemark.jmh.cluster;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.stream.IntStream;
 
 /** The load that one thread sends to a new topic. The text form is {@code PACE:VALUE_BYTES:PARTITIONS:OPTION}. */
 public record Load(Pace pace, int valueBytes, int partitions, Option option) {
@@ -27,40 +25,19 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         FSYNC,
         /** Aeron: idle threads yield and never park. */
         YIELD,
-        /** Each record has one of 16,384 keys. */
-        KEYED,
         /** Each partition keeps 512 MiB in segments of 128 MiB. With a probe. */
         RETENTION,
-        /** JSON text, compressed with gzip. With a probe that shares the client, if the system allows that. */
-        GZIP,
-        /** The records are written first, and the sample reads them from disk at 100 MB/s. With a probe. */
-        COLD_READ,
         /** Tidemark: the producer has a client of its own, so that it does not queue behind another load. */
         OWN_CLIENT,
         /** Each record increments a replicated counter and gets its value. Replicas fsync before they acknowledge. */
         COUNTER,
         /** Linearizable reads of such a counter. */
-        COUNTER_READ,
-        /** Tidemark: a host of such a counter restarts after 555,000 commands. */
-        SHORT_HISTORY,
-        /** The same after ten times the commands. */
-        LONG_HISTORY;
+        COUNTER_READ;
 
         boolean isCounter() {
             return compareTo(COUNTER) >= 0;
         }
-
-        /** Returns the number of commands before a restart, or 0 if there is none. */
-        long history() {
-            return this == SHORT_HISTORY ? 555_000 : this == LONG_HISTORY ? 5_550_000 : 0;
-        }
-
-        boolean hasProbe() {
-            return this == RETENTION || this == GZIP || this == COLD_READ;
-        }
     }
-
-    private static final int VARIANTS = 1 << 14;
 
     public Load {
         if ((pace == Pace.FIXED_RATE || pace == Pace.STEADY) && partitions != 1) {
@@ -93,38 +70,14 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         return pace == Pace.STEADY ? valueBytes * 20L : 500_000;
     }
 
-    Load probe() {
-        return new Load(Pace.FIXED_RATE, 100, 1, option == Option.GZIP ? Option.NONE : Option.OWN_CLIENT);
+    static Load probe() {
+        return new Load(Pace.FIXED_RATE, 100, 1, Option.OWN_CLIENT);
     }
 
     Map<String, String> topicSettings() {
         return option == Option.RETENTION
                 ? Map.of("retention.bytes", Integer.toString(512 << 20), "segment.bytes", Integer.toString(128 << 20))
                 : Map.of();
-    }
-
-    /** Returns the keys to send in turn: none, or a power of two. */
-    byte[][] newKeys() {
-        return IntStream.range(0, option == Option.KEYED ? VARIANTS : 0)
-                .mapToObj(i -> ("key-" + i).getBytes(StandardCharsets.UTF_8))
-                .toArray(byte[][]::new);
-    }
-
-    /** Returns the values to send in turn. Their number is a power of two. */
-    byte[][] newValues() {
-        if (option != Option.GZIP) {
-            return new byte[][] {newValue()};
-        }
-        SplittableRandom random = new SplittableRandom(1);
-        byte[][] values = new byte[VARIANTS][];
-        for (int i = 0; i < VARIANTS; i++) {
-            StringBuilder text = new StringBuilder();
-            while (text.length() < valueBytes) {
-                text.append("{\"customer\":").append(random.nextInt(100_000)).append(",\"action\":\"order\"}");
-            }
-            values[i] = text.substring(0, valueBytes).getBytes(StandardCharsets.UTF_8);
-        }
-        return values;
     }
 
     byte[] newValue() {

@@ -6,7 +6,6 @@ import io.tidemark.jmh.cluster.RunningCluster.Sender;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,11 +13,10 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Takes one sample. Its metrics are {@code rate} in records per second, or {@code p50} and {@code p99} in µs. A load
- * with a probe adds {@code probe-p50} and {@code probe-p99}. One with a history has only {@code restart}, in ms.
+ * with a probe adds {@code probe-p50} and {@code probe-p99}.
  */
 final class LoadGenerator {
     private static final int RECORDS_PER_CLOCK_READ = 256;
-    private static final long READ_BYTES_PER_SECOND = 100_000_000;
 
     private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
     private final AtomicLong scheduledCommits = new AtomicLong();
@@ -36,17 +34,16 @@ final class LoadGenerator {
 
     static Map<String, Double> sample(RunningCluster cluster, Load load, Duration duration) throws Exception {
         LoadGenerator main = new LoadGenerator(cluster, load, duration);
-        Callable<Map<String, Double>> work = load.option() == Option.COLD_READ ? main.prepareRead() : main::send;
         Map<String, Double> metrics = new HashMap<>();
-        if (load.option().hasProbe()) {
-            LoadGenerator probe = new LoadGenerator(cluster, load.probe(), duration);
+        if (load.option() == Option.RETENTION) {
+            LoadGenerator probe = new LoadGenerator(cluster, Load.probe(), duration);
             FutureTask<Map<String, Double>> probing = new FutureTask<>(probe::send);
             new Thread(probing, "probe").start();
-            metrics.putAll(work.call());
+            metrics.putAll(main.send());
             probing.get().forEach((name, value) -> metrics.put("probe-" + name, value));
             probe.finish();
         } else {
-            metrics.putAll(work.call());
+            metrics.putAll(main.send());
         }
         main.finish();
         return metrics;
@@ -54,9 +51,6 @@ final class LoadGenerator {
 
     private Map<String, Double> send() throws Exception {
         startNs = System.nanoTime();
-        if (load.option().history() > 0) {
-            return restart();
-        }
         return load.isScheduled() ? scheduled() : load.pace() == Pace.THROUGHPUT ? throughput() : oneInFlight();
     }
 
@@ -75,16 +69,6 @@ final class LoadGenerator {
         Map<String, Double> metrics = new HashMap<>(rate(sent));
         metrics.putAll(sender.latencyUnderLoad());
         return metrics;
-    }
-
-    private Map<String, Double> restart() throws Exception {
-        while (sent < load.option().history()) {
-            sendBurst();
-        }
-        sender.flush();
-        long stoppedNs = System.nanoTime();
-        sender.restart();
-        return Map.of("restart", (System.nanoTime() - stoppedNs) / 1e6);
     }
 
     private void sendBurst() throws Exception {
@@ -114,27 +98,6 @@ final class LoadGenerator {
         sender.flush();
         Startup.await("all acknowledgements", () -> scheduledCommits.get() == sent);
         return percentiles();
-    }
-
-    /** Writes as much as the reader will read during the sample, and removes it from the page cache. */
-    private Callable<Map<String, Double>> prepareRead() throws Exception {
-        long recordNs = TimeUnit.SECONDS.toNanos(load.valueBytes()) / READ_BYTES_PER_SECOND;
-        while (sent * recordNs < durationNs) {
-            sendBurst();
-        }
-        sender.flush();
-        RunningCluster.Reader reader = sender.coldReader();
-        return () -> {
-            try (reader) {
-                startNs = System.nanoTime();
-                long read = 0;
-                while (read < sent && System.nanoTime() - startNs < durationNs) {
-                    read += reader.poll();
-                    Startup.parkUntil(startNs + read * recordNs);
-                }
-                return rate(read);
-            }
-        };
     }
 
     /** Measures from the time at which the record was due, so a stall counts for every record that it delays. */

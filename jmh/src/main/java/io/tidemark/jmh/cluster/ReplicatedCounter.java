@@ -22,10 +22,9 @@ final class ReplicatedCounter implements RunningCluster.Sender {
     private final byte[] increment = encode(1);
     private final String name;
     private final Admin admin;
-    private final Broker leader;
     private final boolean isReading;
-    private Counter counter = new Counter();
-    private Replicated<byte[], byte[]> host;
+    private final Counter counter = new Counter();
+    private final Replicated<byte[], byte[]> host;
     private long reads;
 
     private static final class Counter implements StateMachine<byte[], byte[]> {
@@ -58,7 +57,7 @@ final class ReplicatedCounter implements RunningCluster.Sender {
             first.ready().join();
         }
         Startup.await("a full ISR", () -> commands().isr().size() == brokers.size());
-        leader = brokers.get(commands().leader());
+        Broker leader = brokers.get(commands().leader());
         brokers.stream()
                 .filter(broker -> broker != leader)
                 .forEach(broker -> hosts.add(Replicated.builder(name, broker).start(new Counter())));
@@ -99,14 +98,6 @@ final class ReplicatedCounter implements RunningCluster.Sender {
     @Override
     public void flush() throws InterruptedException {
         window.awaitEmpty();
-    }
-
-    @Override
-    public void restart() {
-        host.close();
-        counter = new Counter();
-        host = Replicated.builder(name, leader).start(counter);
-        read().join();
     }
 
     @Override

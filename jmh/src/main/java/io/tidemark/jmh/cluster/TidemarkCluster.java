@@ -7,9 +7,7 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
-import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.SendCallback;
-import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.SecurityConfig;
@@ -98,7 +96,7 @@ final class TidemarkCluster implements RunningCluster {
     }
 
     private static String[] arguments(Site site, String coordination, int id) {
-        return Stream.of(site.dataDirectory(id), coordination, id, site.port(id), site.advertisedPort(id))
+        return Stream.of(site.dataDirectory(id), coordination, id, site.port(id))
                 .map(Object::toString)
                 .toArray(String[]::new);
     }
@@ -112,7 +110,6 @@ final class TidemarkCluster implements RunningCluster {
                 .dataDirectory(data)
                 .coordination(arguments[1])
                 .port(Integer.parseInt(arguments[3]))
-                .advertisedPort(Integer.parseInt(arguments[4]))
                 .idleYield(idleYield)
                 .security(security(directory));
         Broker broker = Broker.start(config.build());
@@ -136,7 +133,7 @@ final class TidemarkCluster implements RunningCluster {
         }
         boolean isFsynced = load.option() == Load.Option.FSYNC;
         NewTopic.Builder created = NewTopic.builder(topic)
-                .assignment(site.assignment(load.partitions(), isEmbedded))
+                .assignment(Site.assignment(load.partitions(), isEmbedded))
                 .durability(isFsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED);
         load.topicSettings().forEach(created::setting);
         client.admin().createTopic(created.build());
@@ -146,7 +143,7 @@ final class TidemarkCluster implements RunningCluster {
 
     private boolean hasFullIsr(String topic) {
         return client.admin().describeTopic(topic).partitions().stream()
-                .allMatch(partition -> partition.isr().size() == site.replicas());
+                .allMatch(partition -> partition.isr().size() == Startup.NODES);
     }
 
     private final class TopicSender implements Sender {
@@ -154,62 +151,37 @@ final class TidemarkCluster implements RunningCluster {
         private final Producer producer;
         private final List<TopicPartition> partitions = new ArrayList<>();
         private final String topic;
-        private final byte[][] keys;
-        private final byte[][] values;
+        private final byte[] value;
         private final boolean needsCallback;
         private final SendCallback callback;
-        private int sent;
 
         TopicSender(String topic, Load load, Runnable onCommit) {
             this.topic = topic;
             ownClient = load.option() == Load.Option.OWN_CLIENT ? connector.get() : null;
-            Compression codec = load.option() == Load.Option.GZIP ? Compression.GZIP : Compression.NONE;
-            producer = Objects.requireNonNullElse(ownClient, client)
-                    .producer(ProducerConfig.builder().compression(codec).build());
-            keys = load.newKeys();
-            values = load.newValues();
+            producer = Objects.requireNonNullElse(ownClient, client).producer();
+            value = load.newValue();
             needsCallback = load.isScheduled();
             callback = (position, failure) -> onCommit.run();
             IntStream.range(0, load.partitions()).forEach(i -> partitions.add(new TopicPartition(topic, i)));
             partitions.stream()
-                    .map(partition -> producer.send(topic, partition.partition(), null, values[0]))
+                    .map(partition -> producer.send(topic, partition.partition(), null, value))
                     .toList()
                     .forEach(CompletableFuture::join);
         }
 
         @Override
         public void send() {
-            byte[] key = keys.length == 0 ? null : keys[sent & (keys.length - 1)];
-            byte[] value = values[sent++ & (values.length - 1)];
             if (needsCallback) {
-                producer.send(topic, key, value, callback);
+                producer.send(topic, null, value, callback);
             } else {
                 // The README's call. The end offsets reveal a failed send.
-                var unused = producer.send(topic, key, value);
+                var unused = producer.send(topic, null, value);
             }
         }
 
         @Override
         public void sendAndWait() {
-            producer.send(topic, null, values[0]).join();
-        }
-
-        @Override
-        public Reader coldReader() throws IOException {
-            SlowDisk.evict(site.dataDirectory(0), topic);
-            Consumer consumer = client.consumer();
-            consumer.assign(topic);
-            return new Reader() {
-                @Override
-                public int poll() {
-                    return consumer.poll(Duration.ofMillis(100), record -> {});
-                }
-
-                @Override
-                public void close() {
-                    consumer.close();
-                }
-            };
+            producer.send(topic, null, value).join();
         }
 
         @Override

@@ -14,10 +14,8 @@ import org.agrona.IoUtil;
 final class ColdStarts {
     private ColdStarts() {}
 
-    static void run(Row row, Effort effort, Samples samples, Path target) {
-        List<Source.Start> sources = new ArrayList<>();
-        row.figures().forEach(figure -> sources.add((Source.Start) figure.source()));
-        sources.removeIf(samples::contains);
+    static void run(List<Source.Start> starts, Effort effort, Samples samples, Path target) {
+        List<Source.Start> sources = new ArrayList<>(starts);
         for (int round = 0; round <= effort.rounds; round++) {
             for (Source.Start source : sources) {
                 try {

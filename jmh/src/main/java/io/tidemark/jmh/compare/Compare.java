@@ -16,14 +16,19 @@ public final class Compare {
     private static final String USAGE = """
         Usage: jmh/compare [--quick] [--rows PREFIX,...] [--json FILE] [--page]
                jmh/compare --page FILE...
-          --quick  warm up for less time and take fewer samples
+          --quick  take one sample of each figure instead of three
           --rows   run only the rows whose names start with one of the prefixes
           --list   print the rows without running them
-          --json   write all samples to FILE as rows finish (default: jmh/target/compare/last.json)
-          --page   rewrite the measured sections of docs/reference/performance.md from this run, or
+          --json   write all samples to FILE as sections finish (default: jmh/target/compare/last.json)
+          --page   rewrite the measured sections of docs/reference/performance.md as they finish, or
                    from the given JSON files; a later file replaces rows of an earlier one
         Exit status: 0 if all rows were measured, 1 if one failed, 2 for a bad argument or file.
         """;
+
+    /** Stores the results of a section. */
+    interface SectionListener {
+        void onMeasured(List<Result> section) throws IOException;
+    }
 
     private Compare() {}
 
@@ -69,52 +74,57 @@ public final class Compare {
             }
             Page.rewrite(page, all, reports);
         } else {
-            Report report = measure(
-                    rows,
-                    options.has("quick") ? Effort.QUICK : Effort.FULL,
-                    root.resolve("jmh/target"),
-                    Path.of(options.valueOf(json)));
+            Effort effort = options.has("quick") ? Effort.QUICK : Effort.FULL;
+            Report report = Report.start(effort);
+            Path file = Path.of(options.valueOf(json));
             if (options.has("page")) {
-                Page.rewrite(page, all, List.of(report));
+                Page.prepare(page, all, rows.stream().map(Row::heading).toList(), report);
             }
+            Files.createDirectories(file.toAbsolutePath().getParent());
+            report.write(file);
+            System.out.println(report.machine() + "; commit: " + report.commit() + "; mode: " + report.mode());
+            measure(rows, effort, root.resolve("jmh/target"), results -> {
+                report.rows().addAll(results);
+                report.write(file);
+                if (options.has("page")) {
+                    Page.rewrite(page, all, List.of(report));
+                }
+            });
             return report.rows().stream().anyMatch(Result::failed) ? 1 : 0;
         }
         return 0;
     }
 
-    static Report measure(List<Row> rows, Effort effort, Path target, Path json)
+    /** Measures one section after another. The sources of a section take turns, and share no samples with another. */
+    static void measure(List<Row> rows, Effort effort, Path target, SectionListener listener)
             throws IOException, InterruptedException {
         long startNs = System.nanoTime();
         Files.createDirectories(target.resolve("compare"));
-        Files.createDirectories(json.toAbsolutePath().getParent());
-        Report report = Report.start(effort);
-        report.write(json);
-        System.out.println(report.machine() + "; commit: " + report.commit() + "; mode: " + report.mode());
-        Samples samples = new Samples();
-        for (Row row : rows) {
-            Source first = row.figures().get(0).source();
-            if (first instanceof Source.Jmh) {
-                JmhForks.run(row, effort, samples, target);
-            } else if (first instanceof Source.Start) {
-                ColdStarts.run(row, effort, samples, target);
-            } else if (!samples.contains(first)) {
-                new ClusterRounds(clusterSources(rows, row.heading().section()), effort, samples).run(target);
+        try (ClusterRounds clusters = new ClusterRounds(effort, target)) {
+            for (List<Row> left = rows; !left.isEmpty(); ) {
+                String title = left.get(0).heading().section();
+                List<Row> section = left.stream()
+                        .takeWhile(row -> row.heading().section().equals(title))
+                        .toList();
+                left = left.subList(section.size(), left.size());
+                System.err.println("compare: measuring " + title);
+                Samples samples = new Samples();
+                JmhForks.run(sources(section, Source.Jmh.class), effort, samples, target);
+                ColdStarts.run(sources(section, Source.Start.class), effort, samples, target);
+                clusters.run(sources(section, Source.Cluster.class), sources(left, Source.Cluster.class), samples);
+                List<Result> results = section.stream().map(samples::result).toList();
+                results.forEach(result -> print(result, Duration.ofNanos(System.nanoTime() - startNs)));
+                listener.onMeasured(results);
             }
-            Result result = samples.result(row);
-            print(result, Duration.ofNanos(System.nanoTime() - startNs));
-            report.rows().add(result);
-            report.write(json);
         }
-        return report;
     }
 
-    private static List<Source.Cluster> clusterSources(List<Row> rows, String section) {
+    private static <T extends Source> List<T> sources(List<Row> rows, Class<T> kind) {
         return rows.stream()
-                .filter(row -> Rows.shareClusters(row.heading().section(), section))
                 .flatMap(row -> row.figures().stream())
                 .map(Row.Figure::source)
-                .filter(Source.Cluster.class::isInstance)
-                .map(Source.Cluster.class::cast)
+                .filter(kind::isInstance)
+                .map(kind::cast)
                 .distinct()
                 .toList();
     }

@@ -6,14 +6,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.openjdk.jmh.profile.GCProfiler;
+import java.util.stream.Collectors;
 import org.openjdk.jmh.results.IterationResult;
 import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
@@ -21,47 +19,44 @@ import org.openjdk.jmh.runner.options.ChainedOptionsBuilder;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 
-/** Runs the JMH methods of a row in alternating forks. Each measured iteration is a sample. */
+/** Runs JMH methods in alternating forks. A sample is the median of one fork's measured iterations. */
 final class JmhForks {
     static final String SCORE = "score";
-    static final String ALLOCATION = "gc.alloc.rate.norm";
-    private static final long TIMEOUT_MINUTES = 3;
+    /** The median of the times that a benchmark samples. */
+    static final String MEDIAN = "p0.50";
+    /** The score, divided by the parameter {@code batchRecords}. */
+    static final String PER_RECORD = "perRecord";
+
+    private static final long TIMEOUT_MINUTES = 2;
 
     private JmhForks() {}
 
-    static void run(Row row, Effort effort, Samples samples, Path target) {
-        List<Row.Figure> figures = new ArrayList<>(row.figures());
-        Set<Source> sources = new HashSet<>();
-        figures.removeIf(figure -> samples.contains(figure.source()) || !sources.add(figure.source()));
-        for (int fork = 0; fork < effort.forks; fork++) {
-            for (Row.Figure figure : figures) {
-                if (figure.source() instanceof Source.Jmh source && !samples.hasFailed(source)) {
-                    Path log = target.resolve(
-                            "compare/" + source.benchmark() + "-" + String.join("-", source.parameters()) + ".log");
-                    ChainedOptionsBuilder options = options(source, effort).output(log.toString());
-                    if (figure.metric().equals(ALLOCATION)) {
-                        options.addProfiler(GCProfiler.class);
-                    }
-                    try {
-                        fork(options, effort).forEach(iteration -> samples.add(source, metrics(iteration)));
-                    } catch (RunnerException | RuntimeException e) {
-                        samples.fail(source, e + ": log=" + log);
-                    }
+    static void run(List<Source.Jmh> sources, Effort effort, Samples samples, Path target) {
+        List<Source.Jmh> turns = new ArrayList<>(sources);
+        for (int round = 0; round < effort.rounds; round++) {
+            for (Source.Jmh source : turns) {
+                Path log = target.resolve(
+                        "compare/" + source.benchmark() + "-" + String.join("-", source.parameters()) + ".log");
+                try {
+                    samples.add(source, medians(fork(options(source).output(log.toString()))));
+                } catch (RunnerException | RuntimeException e) {
+                    samples.fail(source, e + ": log=" + log);
                 }
             }
-            Collections.reverse(figures);
+            turns.removeIf(samples::hasFailed);
+            Collections.reverse(turns);
         }
     }
 
-    private static ChainedOptionsBuilder options(Source.Jmh source, Effort effort) {
+    private static ChainedOptionsBuilder options(Source.Jmh source) {
         TimeValue time = TimeValue.milliseconds(source.iterationMs());
         ChainedOptionsBuilder options = new OptionsBuilder()
                 .include(Pattern.quote("." + source.benchmark()) + "$")
                 .forks(1)
                 .shouldFailOnError(true)
-                .warmupIterations(source.warmups() * effort.scale)
+                .warmupIterations(source.warmups())
                 .warmupTime(time)
-                .measurementIterations(source.iterations() * effort.scale)
+                .measurementIterations(source.iterations())
                 .measurementTime(time);
         for (String parameter : source.parameters()) {
             String[] pair = parameter.split("=", 2);
@@ -70,12 +65,15 @@ final class JmhForks {
         return options;
     }
 
-    private static Collection<IterationResult> fork(ChainedOptionsBuilder options, Effort effort)
-            throws RunnerException {
+    private static Collection<IterationResult> fork(ChainedOptionsBuilder options) throws RunnerException {
         // JMH's own timeout only interrupts the benchmark.
+        List<ProcessHandle> clusters = ProcessHandle.current().children().toList();
         CompletableFuture<Void> kill = CompletableFuture.runAsync(
-                () -> ProcessHandle.current().children().forEach(Jvm::stop),
-                CompletableFuture.delayedExecutor(TIMEOUT_MINUTES * effort.scale, TimeUnit.MINUTES));
+                () -> ProcessHandle.current()
+                        .children()
+                        .filter(child -> !clusters.contains(child))
+                        .forEach(Jvm::stop),
+                CompletableFuture.delayedExecutor(TIMEOUT_MINUTES, TimeUnit.MINUTES));
         try {
             return new Runner(options.build()).runSingle().getAggregatedResult().getIterationResults();
         } finally {
@@ -83,10 +81,25 @@ final class JmhForks {
         }
     }
 
+    private static Map<String, Double> medians(Collection<IterationResult> iterations) {
+        return iterations.stream()
+                .flatMap(iteration -> metrics(iteration).entrySet().stream())
+                .collect(Collectors.groupingBy(
+                        Map.Entry::getKey,
+                        Collectors.mapping(
+                                Map.Entry::getValue,
+                                Collectors.collectingAndThen(Collectors.toList(), Result::median))));
+    }
+
     private static Map<String, Double> metrics(IterationResult iteration) {
         Map<String, Double> metrics = new HashMap<>();
         iteration.getSecondaryResults().forEach((name, result) -> metrics.put(name, result.getScore()));
-        metrics.put(SCORE, iteration.getPrimaryResult().getScore());
+        double score = iteration.getPrimaryResult().getScore();
+        metrics.put(SCORE, score);
+        String batchRecords = iteration.getBenchmarkParams().getParam("batchRecords");
+        if (batchRecords != null) {
+            metrics.put(PER_RECORD, score / Integer.parseInt(batchRecords));
+        }
         return metrics;
     }
 }

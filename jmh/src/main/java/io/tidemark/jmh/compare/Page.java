@@ -30,6 +30,27 @@ final class Page {
     }
 
     /**
+     * Checks before a run that its results will fit the page. If all rows are to be measured on another machine, it
+     * empties the sections, so that a run that stops early leaves no figure of the previous machine.
+     *
+     * @param run the report of the run, which has no rows yet
+     */
+    static void prepare(Path file, List<Row.Heading> all, List<Row.Heading> selected, Report run) throws IOException {
+        Map<String, Result> planned = new LinkedHashMap<>();
+        selected.forEach(row -> planned.put(row.id(), new Result(row, List.of())));
+        Set<String> sections = sections(all, planned).keySet();
+        Page page = new Page(file);
+        boolean isSameMachine = page.text.contains(machineLine(run));
+        page.machine(List.of(run), selected.containsAll(all));
+        for (String section : sections) {
+            page.replace(section, "Not measured on this machine.\n");
+        }
+        if (!isSameMachine) {
+            Files.writeString(file, page.text);
+        }
+    }
+
+    /**
      * Rewrites the sections that the reports cover, and keeps the others. A row of a later report replaces that of an
      * earlier one, unless it failed.
      *
@@ -84,15 +105,16 @@ final class Page {
     }
 
     private void machine(List<Report> reports, boolean replacesAll) throws IOException {
-        List<String> lines = reports.stream()
-                .map(report -> "Machine: " + report.machine() + ". Peers: " + report.peers() + ".\n")
-                .distinct()
-                .toList();
+        List<String> lines = reports.stream().map(Page::machineLine).distinct().toList();
         if (lines.size() > 1 || !(replacesAll || text.contains(lines.get(0)))) {
             throw new IOException("the page would mix machines or peer versions; measure all rows in one place: found="
                     + lines.stream().map(String::strip).toList());
         }
         replace(MACHINE, lines.get(0));
+    }
+
+    private static String machineLine(Report report) {
+        return "Machine: " + report.machine() + ". Peers: " + report.peers() + ".\n";
     }
 
     private void replace(String section, String content) throws IOException {

@@ -14,8 +14,7 @@ record Result(Row.Heading heading, List<Series> series) {
     record Series(
             String label, List<Double> samples, @Nullable String failure) {
         double median() {
-            List<Double> sorted = samples.stream().sorted().toList();
-            return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
+            return Result.median(samples);
         }
     }
 
@@ -64,7 +63,14 @@ record Result(Row.Heading heading, List<Series> series) {
 
     String figureText(int index) {
         Series each = series.get(index);
-        return each.failure() != null ? "failed" : number(each.median()) + " " + heading.unit();
+        if (each.failure() != null) {
+            return "failed";
+        }
+        String range = each.samples().size() == 1
+                ? ""
+                : " (" + number(Collections.min(each.samples())) + " to " + number(Collections.max(each.samples()))
+                        + ")";
+        return number(each.median()) + " " + heading.unit() + range;
     }
 
     String summaryText() {
@@ -89,6 +95,11 @@ record Result(Row.Heading heading, List<Series> series) {
 
     private String summaryUnit() {
         return hasRatio() ? " ×" : " " + heading.unit();
+    }
+
+    static double median(List<Double> values) {
+        List<Double> sorted = values.stream().sorted().toList();
+        return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
     }
 
     /** Rounds to three significant digits. */

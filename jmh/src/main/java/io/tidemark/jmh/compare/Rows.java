@@ -13,33 +13,26 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Every row of the comparison, with its target. The clusters of one section take turns. */
+/** Every row of the comparison, with its target, in the order of a run. */
 final class Rows {
     private static final String TIDEMARK = "Tidemark";
-    private static final String THROUGHPUT = "Replicated throughput";
-    private static final String SUSTAINED = "Sustained and wide load";
-    private static final Load PROBE = new Load(Pace.FIXED_RATE, 100, 1, Option.NONE);
+    private static final String CHRONICLE = "Chronicle";
     private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
 
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
 
     private Rows() {
-        throughput();
-        kafkaClient();
-        sustained();
-        distant();
-        coldReader();
-        coldStart();
-        tls();
-        latency();
-        fsynced();
-        stateMachine();
         appends();
-        scans();
+        logLatency();
         reads();
-        allocation();
-        partitions();
+        opening();
+        sustained();
+        throughput();
+        commitLatency();
+        stateMachine();
+        recoveryAndCompaction();
+        coldStart();
     }
 
     /** Returns the rows whose ids start with one of the prefixes, or all if there is none. */
@@ -47,7 +40,8 @@ final class Rows {
         List<Row> all = new Rows().rows;
         for (String prefix : prefixes) {
             if (all.stream().noneMatch(row -> row.heading().id().startsWith(prefix))) {
-                throw new IllegalArgumentException("no row of --list matches: prefix=" + prefix);
+                throw new IllegalArgumentException(
+                        "no row's name starts with this; --list prints the names: prefix=" + prefix);
             }
         }
         return all.stream()
@@ -56,220 +50,176 @@ final class Rows {
                 .toList();
     }
 
-    /** Returns whether two sections are measured in the same rounds, so that their clusters are warmed only once. */
-    static boolean shareClusters(String first, String second) {
-        return first.equals(second) || List.of(THROUGHPUT, SUSTAINED).containsAll(List.of(first, second));
+    private void appends() {
+        section = "Appending to a log";
+        for (List<Integer> batch : List.of(List.of(1, 100), List.of(1, 1024), List.of(100, 1024))) {
+            String[] parameters = {"batchRecords=" + batch.get(0), "valueBytes=" + batch.get(1)};
+            add(
+                    "append-new-" + batch.get(0) + "x" + batch.get(1),
+                    "New log, " + batch.get(0) + " × " + size(batch.get(1)),
+                    "ms",
+                    Kind.TIME,
+                    null,
+                    pair("SustainedAppendBenchmark", CHRONICLE, 4, 5, parameters));
+        }
+        String[] parameters = {"batchRecords=1", "valueBytes=1024"};
+        Figure[] retained = pair("RetainedAppendBenchmark", CHRONICLE, 4, 3, parameters);
+        add(
+                "append-retention-fsync-1x1024",
+                "Under retention, 1 × 1 KiB",
+                "ms",
+                Kind.TIME,
+                1.2,
+                retained[0],
+                score("Chronicle with fsync", jmh("RetainedAppendBenchmark.chronicleFsync", 4, 3, parameters)));
+        add("append-retention-1x1024", "The same, unequal: only Tidemark fsyncs", "ms", Kind.TIME, null, retained);
+    }
+
+    private void logLatency() {
+        section = "Latency of a log";
+        String append = "LatencyBenchmark.%sAppend";
+        add("append-p99", "Append, p99", "ns", Kind.TIME, 1.0, chroniclePair(append, "p99", 2));
+        add("append-p9999", "Append, p99.99", "ns", Kind.TIME, null, chroniclePair(append, "p9999", 2));
+        add(
+                "tail-p50",
+                "From an append to a polling tail, p50",
+                "ns",
+                Kind.TIME,
+                1.0,
+                chroniclePair("LatencyBenchmark.%sTail", "p50", 5));
+    }
+
+    private void reads() {
+        section = "Reading a log";
+        for (int bytes : VALUE_BYTES) {
+            Figure chronicle = scan(CHRONICLE, "chronicle", 1, bytes);
+            add(
+                    "scan-in-place-" + bytes,
+                    "Scan in place, " + size(bytes),
+                    "ns",
+                    Kind.TIME,
+                    1.1,
+                    scan(TIDEMARK, "tidemarkInPlace", 1, bytes),
+                    chronicle);
+            for (int records : List.of(1, 20)) {
+                add(
+                        (records == 1 ? "scan-" : "scan-batches-") + bytes,
+                        "Checked scan, " + records + " × " + size(bytes),
+                        "ns",
+                        Kind.TIME,
+                        null,
+                        scan(TIDEMARK, "tidemark", records, bytes),
+                        chronicle);
+            }
+        }
+        add(
+                "seek",
+                "Read after a seek, 100 B",
+                "ns",
+                Kind.TIME,
+                4.0,
+                chroniclePair("RandomReadBenchmark.%sSeek", JmhForks.SCORE, 3, "logMiB=128", "valueBytes=100"));
+    }
+
+    private static Figure scan(String label, String method, int records, int bytes) {
+        Source source = jmh("ScanBenchmark." + method, 4, 3, "batchRecords=" + records, "valueBytes=" + bytes);
+        return new Figure(label, source, JmhForks.PER_RECORD);
+    }
+
+    private void opening() {
+        section = "Opening a log";
+        add(
+                "open-create",
+                "Create, append and close, unequal: only Tidemark fsyncs",
+                "ms",
+                Kind.TIME,
+                0.4,
+                chroniclePair("OpenBenchmark.%sCreate", JmhForks.MEDIAN, 4));
+        Figure[] large = chroniclePair("OpenBenchmark.%sReopen", JmhForks.MEDIAN, 4, "logMiB=1024");
+        add("open-again", "Reopen 1 GiB after a clean close", "ms", Kind.TIME, 0.5, large);
+        Source small = jmh("OpenBenchmark.tidemarkReopen", 4, 3, "logMiB=16");
+        add(
+                "open-again-growth",
+                "The same",
+                "ms",
+                Kind.COST,
+                1.2,
+                large[0],
+                new Figure("16 MiB", small, JmhForks.MEDIAN));
+    }
+
+    private void sustained() {
+        section = "Sustained and wide load";
+        Load steady = new Load(Pace.STEADY, 1024, 1, Option.NONE);
+        add("steady-p99", "50 MB/s, acknowledgement p99", "µs", Kind.TIME, 20.0, tcpPair(steady, "p99"));
+        Load retained = new Load(Pace.THROUGHPUT, 1024, 3, Option.RETENTION);
+        add("retention-rate", "Full load with retention", "records/s", Kind.RATE, 2.0, tcpPair(retained, "rate"));
+        add("retention-p99", "The probe's p99 meanwhile", "µs", Kind.TIME, 4.0, tcpPair(retained, "probe-p99"));
+        Load wide = new Load(Pace.THROUGHPUT, 100, 1000, Option.NONE);
+        add("wide", "1,000 partitions, no keys", "records/s", Kind.RATE, 3.0, tcpPair(wide, "rate"));
     }
 
     private void throughput() {
-        section = THROUGHPUT;
+        section = "Replicated throughput";
         for (int bytes : VALUE_BYTES) {
-            Load load = new Load(Pace.THROUGHPUT, bytes, 3, Option.NONE);
-            Figure kafka = cluster("Kafka", ClusterType.KAFKA, load, "rate");
             add(
                     "produce-tcp-" + bytes,
                     size(bytes) + ", over TCP",
                     "records/s",
                     Kind.RATE,
                     null,
-                    cluster(TIDEMARK, ClusterType.TIDEMARK_TCP, load, "rate"),
-                    kafka);
-            add(
-                    "produce-embedded-" + bytes,
-                    size(bytes) + ", embedded",
-                    "records/s",
-                    Kind.RATE,
-                    null,
-                    cluster(TIDEMARK, ClusterType.TIDEMARK_EMBEDDED, load, "rate"),
-                    kafka);
+                    tcpPair(burst(bytes), "rate"));
         }
-    }
-
-    /** These rows stay in the previous section, so that Kafka's brokers are warmed only once. */
-    private void kafkaClient() {
-        for (int bytes : VALUE_BYTES) {
-            Load load = new Load(Pace.THROUGHPUT, bytes, 3, Option.NONE);
-            String title = "Kafka's producer, " + size(bytes);
-            add("kafka-produce-" + bytes, title, "records/s", Kind.RATE, 1.5, listenerPair(load, "rate"));
-            add("kafka-p99-" + bytes, title + ", p99 at full load", "µs", Kind.TIME, 1.0, listenerPair(load, "p99"));
-        }
-        Load single = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
+        String title = "Kafka's producer, 100 B";
+        ClusterType listener = ClusterType.TIDEMARK_LISTENER;
+        add("kafka-produce-100", title, "records/s", Kind.RATE, 1.5, kafkaPair(listener, burst(100), "rate"));
         add(
-                "kafka-p99-single",
-                "Kafka's producer, one in flight, p99",
+                "kafka-p99-100",
+                title + ", p99 at full load",
                 "µs",
                 Kind.TIME,
                 1.0,
-                listenerPair(single, "p99"));
-    }
-
-    private static Figure[] listenerPair(Load load, String metric) {
-        return kafkaPair(ClusterType.TIDEMARK_LISTENER, ClusterType.KAFKA, load, metric);
-    }
-
-    private static Figure[] kafkaPair(ClusterType tidemark, ClusterType kafka, Load load, String metric) {
-        return new Figure[] {cluster(TIDEMARK, tidemark, load, metric), cluster("Kafka", kafka, load, metric)};
-    }
-
-    private void sustained() {
-        section = SUSTAINED;
-        Load steady = new Load(Pace.STEADY, 1024, 1, Option.NONE);
-        add("steady-p99", "50 MB/s for a minute, acknowledgement p99", "µs", Kind.TIME, 20.0, tcpPair(steady, "p99"));
-        Load retained = new Load(Pace.THROUGHPUT, 1024, 3, Option.RETENTION);
+                kafkaPair(listener, burst(100), "p99"));
         add(
-                "retention-rate",
-                "Full load for a minute with retention",
+                "tls-1024",
+                "1 KiB, with mutual TLS",
                 "records/s",
                 Kind.RATE,
-                2.0,
-                tcpPair(retained, "rate"));
-        add(
-                "retention-p99",
-                "The probe's p99 during that minute",
-                "µs",
-                Kind.TIME,
-                1.0,
-                tcpPair(retained, "probe-p99"));
-        Load wide = new Load(Pace.THROUGHPUT, 100, 1000, Option.NONE);
-        add("wide", "1,000 partitions, no keys", "records/s", Kind.RATE, 4.0, tcpPair(wide, "rate"));
-        Figure[] keyed = tcpPair(new Load(Pace.THROUGHPUT, 100, 1000, Option.KEYED), "rate");
-        add("wide-keyed", "1,000 partitions, with keys", "records/s", Kind.RATE, null, keyed);
-        Load narrow = new Load(Pace.THROUGHPUT, 100, 3, Option.NONE);
-        add(
-                "wide-keyed-narrow",
-                "The same",
-                "records/s",
-                Kind.RATE,
-                0.125,
-                keyed[0],
-                cluster("three partitions, no keys", ClusterType.TIDEMARK_TCP, narrow, "rate"));
-        Load gzip = new Load(Pace.THROUGHPUT, 1024, 3, Option.GZIP);
-        Figure[] beside = tcpPair(gzip, "probe-p50");
-        add("gzip-probe", "The probe's p50 beside a gzip producer", "µs", Kind.TIME, null, beside);
-        add(
-                "gzip-probe-alone",
-                "The same",
-                "µs",
-                Kind.COST,
-                3.0,
-                beside[0],
-                cluster("the probe alone", ClusterType.TIDEMARK_TCP, PROBE, "p50"));
+                0.5,
+                cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, burst(1024), "rate"),
+                cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate"));
+    }
+
+    private static Load burst(int valueBytes) {
+        return new Load(Pace.THROUGHPUT, valueBytes, 3, Option.NONE);
     }
 
     private static Figure[] tcpPair(Load load, String metric) {
-        return kafkaPair(ClusterType.TIDEMARK_TCP, ClusterType.KAFKA, load, metric);
+        return kafkaPair(ClusterType.TIDEMARK_TCP, load, metric);
     }
 
-    private void distant() {
-        section = "Network delay";
-        for (int partitions : List.of(8, 1)) {
-            Load load = new Load(Pace.THROUGHPUT, 1024, partitions, Option.NONE);
-            add(
-                    "distant-" + partitions,
-                    "10 ms round trip, " + (partitions == 1 ? "one partition" : "eight partitions"),
-                    "records/s",
-                    Kind.RATE,
-                    2.0,
-                    kafkaPair(ClusterType.TIDEMARK_DISTANT, ClusterType.KAFKA_DISTANT, load, "rate"));
-        }
-    }
-
-    private void coldReader() {
-        section = "A cold reader on a slow disk";
-        Load load = new Load(Pace.THROUGHPUT, 1024, 4, Option.COLD_READ);
-        Figure[] beside = kafkaPair(ClusterType.TIDEMARK_SLOW_DISK, ClusterType.KAFKA_SLOW_DISK, load, "probe-p99");
-        add("cold-probe", "The probe's p99 beside the reader", "µs", Kind.TIME, null, beside);
-        add(
-                "cold-probe-alone",
-                "The same",
-                "µs",
-                Kind.COST,
-                2.0,
-                beside[0],
-                cluster("the probe alone", ClusterType.TIDEMARK_SLOW_DISK, PROBE, "p99"));
-        add(
-                "cold-rate",
-                "The reader",
-                "records/s",
-                Kind.RATE,
-                null,
-                kafkaPair(ClusterType.TIDEMARK_SLOW_DISK, ClusterType.KAFKA_SLOW_DISK, load, "rate"));
-    }
-
-    private void coldStart() {
-        section = "Starting a test broker";
-        add("kafka-start", "Until the first acknowledged record", "ms", Kind.TIME, 5.0, startPair("acknowledged"));
-        add("kafka-start-ready", "Until the broker is ready", "ms", Kind.TIME, null, startPair("ready"));
-    }
-
-    private static Figure[] startPair(String metric) {
+    private static Figure[] kafkaPair(ClusterType tidemark, Load load, String metric) {
         return new Figure[] {
-            new Figure(TIDEMARK, new Source.Start(ClusterType.TIDEMARK_LISTENER), metric),
-            new Figure("Kafka", new Source.Start(ClusterType.KAFKA), metric)
+            cluster(TIDEMARK, tidemark, load, metric), cluster("Kafka", ClusterType.KAFKA, load, metric)
         };
     }
 
-    private void tls() {
-        section = "TLS";
-        for (int bytes : VALUE_BYTES) {
-            Load load = new Load(Pace.THROUGHPUT, bytes, 3, Option.NONE);
-            add(
-                    "tls-" + bytes,
-                    size(bytes) + ", replicated, with mutual TLS",
-                    "records/s",
-                    Kind.RATE,
-                    0.5,
-                    cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, load, "rate"),
-                    cluster("plaintext", ClusterType.TIDEMARK_TCP, load, "rate"));
-        }
-    }
-
-    private void latency() {
+    private void commitLatency() {
         section = "Commit latency and fsynced topics";
-        for (Pace pace : List.of(Pace.ONE_IN_FLIGHT, Pace.FIXED_RATE)) {
-            Load load = new Load(pace, 100, 1, Option.NONE);
-            Load yieldingLoad = new Load(pace, 100, 1, Option.YIELD);
-            for (String metric : List.of("p50", "p99")) {
-                String id = (pace == Pace.FIXED_RATE ? "-fixed-" : "-") + metric;
-                String title = (pace == Pace.FIXED_RATE ? "Fixed rate, " : "One in flight, ") + metric;
-                Figure parking = cluster(TIDEMARK, ClusterType.TIDEMARK_ONE_JVM, load, metric);
-                Figure yielding = cluster(TIDEMARK, ClusterType.TIDEMARK_YIELDING, load, metric);
-                Figure jraft = cluster("JRaft", ClusterType.JRAFT, load, metric);
-                Figure aeron = cluster("Aeron", ClusterType.AERON, load, metric);
-                Figure yieldingAeron = cluster("yielding Aeron", ClusterType.AERON, yieldingLoad, metric);
-                add("latency-jraft" + id, title, "µs", Kind.TIME, null, parking, jraft);
-                add("latency-aeron" + id, title, "µs", Kind.TIME, null, parking, aeron);
-                add("latency-aeron-yield" + id, title, "µs", Kind.TIME, null, parking, yieldingAeron);
-                if (id.equals("-p50")) {
-                    add("latency-yielding-jraft" + id, title + ", yielding", "µs", Kind.TIME, 4.0, yielding, jraft);
-                }
-                add("latency-yielding" + id, title + ", yielding", "µs", Kind.TIME, null, yielding, yieldingAeron);
-            }
-        }
-    }
-
-    private void fsynced() {
-        add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 3.0, fsyncedPair(Pace.THROUGHPUT, "rate"));
-        for (String metric : List.of("p50", "p99")) {
-            add(
-                    "fsynced-" + metric,
-                    "Fsynced, one in flight, " + metric,
-                    "µs",
-                    Kind.TIME,
-                    1.0,
-                    fsyncedPair(Pace.ONE_IN_FLIGHT, metric));
-        }
-    }
-
-    private static Figure[] fsyncedPair(Pace pace, String metric) {
-        return jraftPair(new Load(pace, 100, 1, Option.FSYNC), metric);
-    }
-
-    private static Figure[] jraftPair(Load load, String metric) {
-        return new Figure[] {
-            cluster(TIDEMARK, ClusterType.TIDEMARK_ONE_JVM, load, metric),
-            cluster("JRaft", ClusterType.JRAFT, load, metric)
-        };
+        Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
+        String title = "One in flight, p50";
+        Figure[] parking = jraftPair(load, "p50");
+        Figure yielding = cluster(TIDEMARK, ClusterType.TIDEMARK_YIELDING, load, "p50");
+        Figure aeron = cluster("Aeron", ClusterType.AERON, load, "p50");
+        Figure yieldingAeron =
+                cluster("yielding Aeron", ClusterType.AERON, new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.YIELD), "p50");
+        add("latency-jraft-p50", title, "µs", Kind.TIME, null, parking);
+        add("latency-aeron-p50", title, "µs", Kind.TIME, null, parking[0], aeron);
+        add("latency-aeron-yield-p50", title, "µs", Kind.TIME, null, parking[0], yieldingAeron);
+        add("latency-yielding-jraft-p50", title + ", yielding", "µs", Kind.TIME, 4.0, yielding, parking[1]);
+        add("latency-yielding-p50", title + ", yielding", "µs", Kind.TIME, null, yielding, yieldingAeron);
+        Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
+        add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 3.0, jraftPair(fsynced, "rate"));
     }
 
     private void stateMachine() {
@@ -280,166 +230,38 @@ final class Rows {
         add("counter-submit", "One command in flight, p50", "µs", Kind.TIME, 1.0, jraftPair(single, "p50"));
         Load read = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER_READ);
         add("counter-read", "Linearizable read, p50", "µs", Kind.TIME, 1.0, jraftPair(read, "p50"));
+    }
+
+    private static Figure[] jraftPair(Load load, String metric) {
+        return new Figure[] {
+            cluster(TIDEMARK, ClusterType.TIDEMARK_ONE_JVM, load, metric),
+            cluster("JRaft", ClusterType.JRAFT, load, metric)
+        };
+    }
+
+    private void recoveryAndCompaction() {
+        section = "Recovery and compaction";
         add(
-                "counter-restart",
-                "Restart of a host after 5,550,000 commands",
+                "recovery-open-100",
+                "Crash recovery until open, 100 B",
                 "ms",
-                Kind.COST,
-                1.2,
-                restart(TIDEMARK, Option.LONG_HISTORY),
-                restart("a tenth of the commands", Option.SHORT_HISTORY));
-    }
-
-    private static Figure restart(String label, Option history) {
-        Load load = new Load(Pace.THROUGHPUT, Long.BYTES, 1, history);
-        return cluster(label, ClusterType.TIDEMARK_ONE_JVM, load, "restart");
-    }
-
-    private void appends() {
-        section = "Appending to a log";
-        for (List<Integer> batch : List.of(List.of(1, 100), List.of(1, 1024), List.of(100, 1024))) {
-            String id = batch.get(0) + "x" + batch.get(1);
-            String shape = batch.get(0) + " × " + size(batch.get(1));
-            String[] parameters = {"batchRecords=" + batch.get(0), "valueBytes=" + batch.get(1)};
-            Figure[] fresh = pair("SustainedAppendBenchmark", "Chronicle", 4, 5, parameters);
-            add("append-new-" + id, "New log, " + shape, "ms", Kind.TIME, null, fresh);
-            if (batch.get(0) > 1) {
-                add(
-                        "append-kafka-" + id,
-                        "New log, " + shape,
-                        "ms",
-                        Kind.TIME,
-                        null,
-                        pair("SustainedAppendBenchmark", "Kafka", 4, 5, parameters));
-            }
-            Figure[] retained = pair("RetainedAppendBenchmark", "Chronicle", 4, 3, parameters);
-            add(
-                    "append-retention-fsync-" + id,
-                    "Under retention, " + shape,
-                    "ms",
-                    Kind.TIME,
-                    1.2,
-                    retained[0],
-                    score("Chronicle with fsync", jmh("RetainedAppendBenchmark.chronicleFsync", 4, 3, parameters)));
-            add("append-retention-" + id, "The same, unequal: only Tidemark fsyncs", "ms", Kind.TIME, null, retained);
-        }
-        add(
-                "flush",
-                "Append and flush, 16 threads",
-                "records/s",
-                Kind.RATE,
-                6.0,
-                score(TIDEMARK, jmh("FlushBenchmark.sixteenThreads", 4, 3)),
-                score("one thread", jmh("FlushBenchmark.oneThread", 4, 3)));
-    }
-
-    private void scans() {
-        section = "Scanning a log";
-        for (int bytes : VALUE_BYTES) {
-            String[] parameters = {"batchRecords=1", "valueBytes=" + bytes};
-            Figure[] checked = pair("ScanBenchmark", "Chronicle", 4, 4, parameters);
-            add(
-                    "scan-in-place-" + bytes,
-                    "In place, " + size(bytes),
-                    "ns",
-                    Kind.TIME,
-                    bytes == 100 ? 2.4 : 1.2,
-                    score(TIDEMARK, jmh("ScanBenchmark.tidemarkInPlace", 4, 4, parameters)),
-                    checked[1]);
-            add(
-                    "scan-" + bytes,
-                    "Default, " + size(bytes) + ", unequal: only Tidemark checks checksums",
-                    "ns",
-                    Kind.TIME,
-                    bytes == 100 ? 1.0 : 0.7,
-                    checked);
-        }
-    }
-
-    private void reads() {
-        section = "Reading, recovery and compaction";
-        add(
-                "lookup",
-                "Random read in 1,280 MiB",
-                "ns",
-                Kind.COST,
-                null,
-                score(TIDEMARK, jmh("RandomReadBenchmark.tidemark", 3, 3, "logMiB=1280", "valueBytes=100")),
-                score("128 MiB", jmh("RandomReadBenchmark.tidemark", 3, 3, "logMiB=128", "valueBytes=100")));
-        for (String until : List.of("open", "flushed")) {
-            for (int bytes : until.equals("open") ? VALUE_BYTES : List.of(100)) {
-                add(
-                        "recovery-" + until + "-" + bytes,
-                        "Crash recovery until " + until + ", " + size(bytes),
-                        "ms",
-                        Kind.TIME,
-                        2.0,
-                        pair(
-                                "CrashRecoveryBenchmark",
-                                "Kafka",
-                                6,
-                                3,
-                                "stop=crash",
-                                "until=" + until,
-                                "valueBytes=" + bytes));
-            }
-        }
+                Kind.TIME,
+                2.0,
+                pair("CrashRecoveryBenchmark", "Kafka", 4, 3, "stop=crash", "until=open", "valueBytes=100"));
         Figure[] compaction = pair("CompactionBenchmark", "Kafka", 3, 3, "keys=100000");
         add("compaction-kafka", "Compaction, 100,000 keys", "ms", Kind.TIME, 1.0, compaction);
+    }
+
+    private void coldStart() {
+        section = "Starting a test broker";
         add(
-                "compaction-growth",
-                "Compaction, 1,000,000 keys",
+                "kafka-start",
+                "Until the first acknowledged record",
                 "ms",
-                Kind.COST,
-                10.0,
-                score(TIDEMARK, jmh("CompactionBenchmark.tidemark", 1, 3, "keys=1000000")),
-                score("100,000 keys", compaction[0].source()));
-        Source consumers = jmh("ConsumerBenchmark.read", 24, 6, "client=tcp");
-        add(
-                "group-read",
-                "Reading in a group, over TCP",
-                "records/s",
-                Kind.RATE,
-                0.9,
-                new Figure(TIDEMARK, consumers, "memberRate"),
-                new Figure("no group", consumers, "assignedRate"));
-    }
-
-    private void partitions() {
-        section = "Idle partitions";
-        Source idle =
-                new Source.Jmh("ManyPartitionsBenchmark.idle", 6, 5, 1000, List.of("partitions=2000", "brokers=3"));
-        add(
-                "partitions-idle",
-                "Idle CPU per broker, 2,000 partitions",
-                "% of a core",
-                Kind.COST,
-                2.0,
-                new Figure(TIDEMARK, idle, "cpuPercentPerBroker"));
-        add(
-                "partitions-heap",
-                "Heap per partition and broker",
-                "B",
-                Kind.COST,
-                null,
-                new Figure(TIDEMARK, idle, "heapBytesPerPartition"));
-    }
-
-    private void allocation() {
-        section = "Allocation per record";
-        allocation(
-                "append",
-                "Appending a built batch of one record",
-                jmh("GarbageBenchmark.append", 1, 3, "batchRecords=1"));
-        allocation("scan", "Scanning", jmh("GarbageBenchmark.scan", 2, 3, "batchRecords=1"));
-        allocation(
-                "replicated",
-                "Sending with a callback: the client and three brokers",
-                jmh("ReplicationBenchmark.throughput", 5, 3, "client=tcp", "valueBytes=100"));
-    }
-
-    private void allocation(String id, String title, Source source) {
-        add("allocation-" + id, title, "B", Kind.COST, null, new Figure(TIDEMARK, source, JmhForks.ALLOCATION));
+                Kind.TIME,
+                5.0,
+                new Figure(TIDEMARK, new Source.Start(ClusterType.TIDEMARK_LISTENER), "acknowledged"),
+                new Figure("Kafka", new Source.Start(ClusterType.KAFKA), "acknowledged"));
     }
 
     private void add(String id, String title, String unit, Kind kind, @Nullable Double target, Figure... figures) {
@@ -455,8 +277,18 @@ final class Rows {
                 .toArray(Figure[]::new);
     }
 
+    /** Pairs two methods whose names have the system in place of {@code %s}. */
+    private static Figure[] chroniclePair(String method, String metric, int warmups, String... parameters) {
+        return Stream.of(TIDEMARK, CHRONICLE)
+                .map(system -> new Figure(
+                        system,
+                        jmh(method.replace("%s", system.toLowerCase(Locale.ROOT)), warmups, 3, parameters),
+                        metric))
+                .toArray(Figure[]::new);
+    }
+
     private static Source jmh(String method, int warmups, int iterations, String... parameters) {
-        return new Source.Jmh(method, warmups, iterations, 500, List.of(parameters));
+        return new Source.Jmh(method, warmups, iterations, 400, List.of(parameters));
     }
 
     private static Figure score(String label, Source source) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** The samples and failures of each source so far. */
+/** The samples and failures of each source of one section. */
 final class Samples {
     private final Map<Source, List<Map<String, Double>>> samples = new HashMap<>();
     private final Map<Source, String> failures = new HashMap<>();
@@ -19,17 +19,8 @@ final class Samples {
         failures.putIfAbsent(source, reason);
     }
 
-    void forget(Source source) {
-        samples.remove(source);
-        failures.remove(source);
-    }
-
     boolean hasFailed(Source source) {
         return failures.containsKey(source);
-    }
-
-    boolean contains(Source source) {
-        return samples.containsKey(source) || hasFailed(source);
     }
 
     Result result(Row row) {

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Something that yields samples. Rows with equal sources share them. */
 sealed interface Source {
-    /** A JMH method, with the iterations of a quick run. {@code parameters} are {@code name=value}. */
+    /** A JMH method. {@code parameters} are {@code name=value}. */
     record Jmh(String benchmark, int warmups, int iterations, int iterationMs, List<String> parameters)
             implements Source {}
 

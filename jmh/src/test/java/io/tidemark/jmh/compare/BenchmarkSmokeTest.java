@@ -23,8 +23,21 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Invokes each of Tidemark's own benchmarks once in this JVM, at a small size. */
 class BenchmarkSmokeTest {
-    private static final Map<String, String> SMALL =
-            Map.of("keys", "1000", "partitions", "10", "logMiB", "4", "segmentMiB", "4");
+    private static final Map<String, String> SMALL = Map.of(
+            "keys",
+            "1000",
+            "partitions",
+            "10",
+            "logMiB",
+            "4",
+            "segmentMiB",
+            "4",
+            "iterationMs",
+            "5",
+            "logs",
+            "10",
+            "idleSeconds",
+            "1");
 
     @BeforeAll
     static void configure() {

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
@@ -83,8 +83,8 @@ class CompareTest {
         assertTrue(text.startsWith("before\n") && text.endsWith("\nkept\n" + Page.END + "\nafter"), text);
         assertFalse(text.contains("stale") || text.contains("missed"), text);
         for (String part : List.of(
-                "| a < b | 12 ms | Peer: 6 ms | 0.5 × (one sample), **slower** |",
-                "| a < b | 2 ms | Peer: 6 ms | 3 × (one sample) |",
+                "| a < b | 12 ms | Peer: 6 ms (4 to 8) | 0.5 × (one sample), **slower** |",
+                "| a < b | 2 ms | Peer: 6 ms (4 to 8) | 3 × (one sample) |",
                 "| a < b | failed",
                 "`--quick`")) {
             assertTrue(text.contains(part), text);
@@ -130,20 +130,30 @@ class CompareTest {
                 new Row(againstKafka.heading(), againstKafka.figures().subList(1, 2));
         Row againstJraft = Rows.select(List.of("fsynced")).get(0);
         Row next = new Row(againstJraft.heading(), againstJraft.figures().subList(1, 2));
-        Compare.measure(List.of(unresolvedPeer, next), Effort.QUICK, root, root.resolve("out.json"));
-        List<Result> rows = Report.read(root.resolve("out.json")).rows();
+        List<List<Result>> sections = new ArrayList<>();
+        Compare.measure(List.of(unresolvedPeer, next), Effort.FULL, root, sections::add);
+        assertEquals(List.of(1, 1), sections.stream().map(List::size).toList());
+        List<Result> rows = sections.stream().flatMap(List::stream).toList();
         assertTrue(rows.get(0).series().get(0).failure().contains("kafka.classpath"));
         assertTrue(rows.get(1).series().get(0).failure().contains("jraft.classpath"));
     }
 
     @Test
-    void aSectionDiscardsTheSamplesOfAnEarlierOne() throws Exception {
-        Row row = Rows.select(List.of("produce")).get(0);
-        Source.Cluster kafka = (Source.Cluster) row.figures().get(1).source();
-        Samples samples = new Samples();
-        samples.add(kafka, Map.of("rate", 1.0));
-        new ClusterRounds(List.of(kafka), Effort.QUICK, samples).run(root);
-        assertEquals(List.of(), samples.result(row).series().get(1).samples());
+    void aRunChecksThePageFirstAndRemovesTheFiguresOfAnotherMachine() throws Exception {
+        Path page = page();
+        String before = Files.readString(page);
+        List<Row.Heading> all = headings("a", "b");
+        Page.prepare(page, all, all, saved("machine"));
+        assertThrows(IOException.class, () -> Page.prepare(page, all, all.subList(0, 1), saved("machine")));
+        assertThrows(IOException.class, () -> Page.prepare(page, all, all.subList(0, 2), saved("laptop")));
+        assertEquals(before, Files.readString(page));
+
+        Page.prepare(page, all, all, saved("laptop"));
+        Report firstSection = saved("laptop", result("a", Row.Kind.TIME, 1.0), result("b", Row.Kind.TIME, 2.0));
+        Page.rewrite(page, all, List.of(firstSection));
+        String text = Files.readString(page);
+        assertTrue(text.contains("Machine: laptop.") && text.contains("| a < b | 2 ms |"), text);
+        assertFalse(text.contains("stale") || text.contains("kept"), text);
     }
 
     @Test
