@@ -94,7 +94,9 @@ public final class MappedFile {
         return new MappedFile(bytes, buffer, this::release, condition);
     }
 
-    /** Calls msync on the first bytes. Returns false for a mapping on which that has no effect. Requires a reference. */
+    /**
+     * Calls msync on the first bytes. Returns false for a mapping on which that has no effect. Requires a reference.
+     */
     boolean tryForce(int length) throws IOException {
         if (!(bytes instanceof MappedByteBuffer mapped) || mapped.isReadOnly()) {
             return false;

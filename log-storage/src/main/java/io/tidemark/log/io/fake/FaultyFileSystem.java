@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -31,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A call can fail once ({@link #failNth}, {@link #failAt}) or until {@link #heal()} ({@link #failAll}, {@link
  * #fillDisk}). The process can crash in any mutating call ({@link #crashAt}), and reads and writes can be short ({@link
  * #transferParts}). A failed write leaves some of its bytes. After a failed fsync, pages are clean but not durable
- * until they are written again. A flush of a range covers neither other sectors nor the file's size. An injected {@link Error} represents a fault in a mapping, which the JVM throws
- * asynchronously, outside the class that caused it.
+ * until they are written again. A flush of a range covers neither other sectors nor the file's size. An injected {@link
+ * Error} represents a fault in a mapping, which the JVM throws asynchronously, outside the class that caused it.
  *
  * <p>With {@link #enforceWindowsRules()}, or the system property {@code tidemark.fake.windows}, it behaves like Windows
  * on NTFS.
@@ -369,20 +368,18 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
     public void createDirectories(Path given) throws IOException {
         enter(Call.CREATE_DIRECTORY, given);
         final Path directory = windows.access(given);
-        if (!real.exists(directory)) {
+        final List<Path> made = new ArrayList<>();
+        for (Path each = directory;
+                each != null && each.getParent() != null && !real.exists(each);
+                each = each.getParent()) {
+            made.add(0, each);
+        }
+        if (!made.isEmpty()) {
             requireSpace(directory);
-            final List<Path> made = new ArrayList<>();
-            for (Path each = directory;
-                    each != null && each.getParent() != null && !real.exists(each);
-                    each = each.getParent()) {
-                made.add(0, each);
-            }
-            real.createDirectories(directory);
-            synchronized (this) {
-                made.forEach(image::createdDirectory);
-            }
-        } else {
-            real.createDirectories(directory);
+        }
+        real.createDirectories(directory);
+        synchronized (this) {
+            made.forEach(image::createdDirectory);
         }
     }
 
@@ -574,27 +571,17 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
         }
 
         private void writePart(ByteBuffer source, long position) throws IOException {
-            final ByteBuffer first = source.duplicate();
             final int bytes = part(source.remaining());
-            first.limit(first.position() + bytes);
-            file.write(first, position);
+            file.write(source.slice(source.position(), bytes), position);
             wrote(position, bytes);
         }
 
         private void wrote(long position, int bytes) throws IOException {
             synchronized (FaultyFileSystem.this) {
-                node.wrote(contentOf(position / PowerImage.PAGE * PowerImage.PAGE, position + bytes), position, bytes);
+                node.wrote(FileContent.pages(file, position, bytes), position, bytes);
                 node.resized(file.size());
                 node.touched(nowMs());
             }
-        }
-
-        /** Reads a range, extended to the end of its last page. */
-        private byte[] contentOf(long from, long to) throws IOException {
-            final long end = (to + PowerImage.PAGE - 1) / PowerImage.PAGE * PowerImage.PAGE;
-            final ByteBuffer bytes = ByteBuffer.allocate((int) (end - from));
-            file.read(bytes, from);
-            return bytes.array();
         }
 
         @Override
@@ -609,28 +596,19 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
                 if (size < file.size()) {
                     opened.checkShrink();
                 }
-                node.beforeTruncate(content(), size);
+                node.beforeTruncate(FileContent.all(file, path), size);
                 file.truncate(size);
                 node.resized(file.size());
                 node.touched(nowMs());
             }
         }
 
-        private byte[] content() throws IOException {
-            final long size = file.size();
-            if (size > 64 << 20) {
-                throw new IOException("use small segments with this file system: file=" + path + ", size=" + size);
-            }
-            final ByteBuffer content = ByteBuffer.allocate((int) size);
-            final int n = file.read(content, 0);
-            return n == size ? content.array() : Arrays.copyOf(content.array(), n);
-        }
-
         @Override
         public void force() throws IOException {
             enterForce();
             synchronized (FaultyFileSystem.this) {
-                node.forced(opened.isMappedForWriting() ? node.withoutMappedWrites(content()) : content());
+                final byte[] content = FileContent.all(file, path);
+                node.forced(opened.isMappedForWriting() ? node.withoutMappedWrites(content) : content);
             }
         }
 
@@ -646,7 +624,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
             enterForce();
             synchronized (FaultyFileSystem.this) {
                 rangeForces++;
-                node.forcedRange(content(), length);
+                node.forcedRange(FileContent.all(file, path), length);
             }
         }
 
@@ -660,7 +638,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
                 throw e;
             } catch (final IOException e) {
                 synchronized (FaultyFileSystem.this) {
-                    node.forceFailed(content(), random);
+                    node.forceFailed(FileContent.all(file, path), random);
                 }
                 throw e;
             }
