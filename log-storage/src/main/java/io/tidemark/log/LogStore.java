@@ -401,7 +401,9 @@ public final class LogStore implements AutoCloseable {
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
-            return opener.get();
+            synchronized (directories.monitorOf(tp)) {
+                return opener.get();
+            }
         } finally {
             opening.readLock().unlock();
             busy.remove(tp);
@@ -693,7 +695,9 @@ public final class LogStore implements AutoCloseable {
         try {
             synchronized (cycles) {
                 requireOpen();
-                return removal.remove(tp, topicId, logs.get(tp), suffix);
+                synchronized (directories.monitorOf(tp)) {
+                    return removal.remove(tp, topicId, logs.get(tp), suffix);
+                }
             }
         } catch (final IOException e) {
             throw failed("log cannot be removed: log=" + tp, e);

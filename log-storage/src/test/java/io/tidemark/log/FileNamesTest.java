@@ -73,7 +73,7 @@ class FileNamesTest {
     void shouldCreateOnlyOneOfTwoConcurrentSpellings() {
         disk.enforceWindowsRules();
         try (LogStore store = open()) {
-            for (int i = 0; i < 20; i++) {
+            for (int i = 0; i < 60; i++) {
                 final int partition = i;
                 final CyclicBarrier start = new CyclicBarrier(2);
                 final List<CompletableFuture<Boolean>> attempts = Stream.of("orders", "Orders")

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,11 +29,13 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Names, creates, renames and deletes the log directories of a data directory. Thread-safe. */
 public final class LogDirectories {
     private static final int NAME_LENGTH_MAX = 255;
+    private static final int MONITORS = 64;
     private static final Pattern MOVED = Pattern.compile("(.+)\\.[0-9a-f]{32}(?:-[a-z]+)+");
 
     private final FileSystem fileSystem;
@@ -40,6 +43,8 @@ public final class LogDirectories {
     private final FileNames fileNames;
     /** On a case-insensitive disk, the last known spelling of each name. It saves a listing for each log. */
     private final Map<String, String> spellings = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+
+    private final Object[] monitors = Stream.generate(Object::new).limit(MONITORS).toArray();
 
     public LogDirectories(FileSystem fileSystem, Path directory) {
         this.fileSystem = fileSystem;
@@ -56,6 +61,13 @@ public final class LogDirectories {
 
     public FileNames fileNames() {
         return fileNames;
+    }
+
+    /** Returns what to hold while a log is opened or removed. Names that lead to one directory share it. */
+    public Object monitorOf(TopicPartition partition) {
+        return fileNames.ignoresCase()
+                ? monitors[Math.floorMod(partition.toString().toLowerCase(Locale.ROOT).hashCode(), MONITORS)]
+                : new Object();
     }
 
     public Path directoryOf(TopicPartition partition) {
@@ -134,7 +146,6 @@ public final class LogDirectories {
         }
     }
 
-    /** Synchronized, so that two names that differ in case only cannot both find the directory missing. */
     private synchronized void makeEmpty(TopicPartition partition, Path logDir) throws IOException {
         requireOwnName(logDir);
         if (!deleteUnfinished(partition) && fileSystem.isDirectory(logDir)) {
