@@ -121,7 +121,7 @@ final class BalanceAdmin {
             return;
         }
         final List<AdminCommand.Target> restored = new ArrayList<>();
-        for (TopicDescription topic : admin.layout().topics()) {
+        for (TopicDescription topic : admin.layout(List.of()).topics()) {
             for (PartitionDescription partition : topic.partitions()) {
                 if (partition.removing().contains(broker)) {
                     restored.add(new AdminCommand.Target(topic.name(), partition.partition(), List.of()));

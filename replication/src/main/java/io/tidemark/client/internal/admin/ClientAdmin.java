@@ -38,6 +38,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.TimeUnit;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -278,9 +280,16 @@ public final class ClientAdmin implements Admin {
                 deadlineNs());
     }
 
-    ClusterLayout layout() {
-        final MetadataReplyReader reply = ask(Set.of(), 0);
-        return new ClusterLayout(reply.cluster(), reply.topics());
+    ClusterLayout layout(List<String> expected) {
+        for (int retries = 0; ; retries++) {
+            final MetadataReplyReader reply = ask(Set.of(), 0);
+            final ClusterLayout layout = new ClusterLayout(reply.cluster(), reply.topics());
+            if (retries == UNKNOWN_TOPIC_RETRIES || expected.stream().allMatch(name -> layout.topic(name) != null)) {
+                return layout;
+            }
+            // The broker that replied may not know of a new topic yet.
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1) / UNKNOWN_TOPIC_RETRIES);
+        }
     }
 
     @Override

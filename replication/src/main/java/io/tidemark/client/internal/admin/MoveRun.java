@@ -113,7 +113,7 @@ final class MoveRun {
 
     /** Makes the first plan, and changes nothing. */
     MoveProgress plan() {
-        final ClusterLayout layout = admin.layout();
+        final ClusterLayout layout = admin.layout(goal.topics());
         targets.excludeFull(layout.running());
         updateGivenUp();
         plan(layout);
@@ -145,7 +145,7 @@ final class MoveRun {
 
     private boolean advance() {
         goal.check().run();
-        final ClusterLayout layout = admin.layout();
+        final ClusterLayout layout = admin.layout(goal.topics());
         waitingFor.clear();
         started.values().removeIf(step -> hasEnded(step, layout));
         queued.values().removeIf(step -> isOutdated(step, layout));
