@@ -14,6 +14,8 @@
   <properties>
     <aeron.version>1.51.0</aeron.version>
     <jraft.version>1.4.1</jraft.version>
+    <!-- The smoke test runs benchmarks in its own JVM, and ProcessCpu needs this. -->
+    <tidemark.jvm>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED -XX:-UseDynamicNumberOfCompilerThreads</tidemark.jvm>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
