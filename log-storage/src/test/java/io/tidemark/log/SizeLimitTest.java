@@ -89,6 +89,21 @@ class SizeLimitTest {
         assertTrue(table.store.sizeBytes() <= LIMIT);
     }
 
+    @Test
+    void shouldCheckAgainWhenALogGrewByWhatItLost() {
+        table.storeConfig.retentionInterval(Duration.ofMinutes(5));
+        openTable();
+        final Log orders = openOrders();
+        append(orders, 3000, 1, VALUE);
+        table.time.pass(Duration.ofSeconds(1));
+        while (orders.logStartOffset() == 0) {
+            table.store.maintain();
+        }
+        append(orders, 1900, 1, VALUE);
+        maintainForAWhile();
+        assertTrue(table.store.sizeBytes() <= LIMIT, "sizeBytes=" + table.store.sizeBytes());
+    }
+
     private static LogConfig.Builder unlimited() {
         return LogConfig.builder().retentionAge(LogConfig.FOREVER).segmentBytes(4 * LIMIT);
     }

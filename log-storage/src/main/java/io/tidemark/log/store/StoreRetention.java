@@ -81,7 +81,11 @@ public final class StoreRetention {
         isUnfinished = false;
         try {
             decide(open, nowMs);
-            return work + act(bytesMax == LogConfig.UNLIMITED ? decisions : capped(isCompacted, nowMs), nowMs);
+            final boolean isLimited = bytesMax != LogConfig.UNLIMITED;
+            final int acted = act(isLimited ? capped(isCompacted, nowMs) : decisions, nowMs);
+            // Growth is measured as a change of size, in which a deletion hides the appends that follow it.
+            isOutgrown = isLimited && acted > 0;
+            return work + acted;
         } catch (final RuntimeException | Error e) {
             isUnfinished = Runner.isOutOfMemory(e);
             throw e;
