@@ -44,7 +44,8 @@ public final class LogDirectories {
     /** On a case-insensitive disk, the last known spelling of each name. It saves a listing for each log. */
     private final Map<String, String> spellings = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
-    private final Object[] monitors = Stream.generate(Object::new).limit(MONITORS).toArray();
+    private final Object[] monitors =
+            Stream.generate(Object::new).limit(MONITORS).toArray();
 
     public LogDirectories(FileSystem fileSystem, Path directory) {
         this.fileSystem = fileSystem;
@@ -66,7 +67,9 @@ public final class LogDirectories {
     /** Returns what to hold while a log is opened or removed. Names that lead to one directory share it. */
     public Object monitorOf(TopicPartition partition) {
         return fileNames.ignoresCase()
-                ? monitors[Math.floorMod(partition.toString().toLowerCase(Locale.ROOT).hashCode(), MONITORS)]
+                ? monitors[
+                        Math.floorMod(
+                                partition.toString().toLowerCase(Locale.ROOT).hashCode(), MONITORS)]
                 : new Object();
     }
 
