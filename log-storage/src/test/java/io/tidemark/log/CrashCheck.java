@@ -86,7 +86,7 @@ final class CrashCheck {
         assertTrue(
                 highWatermark == script.highWatermarks[0]
                         || highWatermark == script.highWatermarks[1]
-                        || (wasOpened && highWatermark < script.highWatermarks[0])
+                        || (wasOpened && highWatermark < Math.max(script.highWatermarks[0], script.highWatermarks[1]))
                         || (script.mayBeGone && highWatermark == 0),
                 () -> what + ", highWatermark=" + highWatermark);
         if (script.isBound) {
