@@ -670,8 +670,8 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Raises {@link #tombstonesRemovedBelow()} to that of the log from which this one is copied. Maintenance stores it
-     * when it next checks whether to compact the log. Owner thread; does not block.
+     * Raises {@link #tombstonesRemovedBelow()} to that of the log from which this one is copied. The next maintenance
+     * cycle or the close stores it. Owner thread; does not block.
      */
     public void inheritTombstoneRemoval(long removedBelow) {
         LogContext.requireOffset(removedBelow);

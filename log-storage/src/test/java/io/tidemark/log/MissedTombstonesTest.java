@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.layout.LogFile;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -166,6 +169,18 @@ class MissedTombstonesTest {
             assertThrows(MissedTombstonesException.class, old::advance);
             assertEquals(List.of("b", "c", "end"), keys(fresh));
         }
+    }
+
+    @Test
+    void shouldStoreAnInheritedRemovalAtTheCloseAndInTheNextCycle() throws IOException {
+        log.inheritTombstoneRemoval(2);
+        reopen(Duration.ofDays(1));
+        assertEquals(2, log.tombstonesRemovedBelow());
+
+        log.maintain();
+        log.inheritTombstoneRemoval(3);
+        log.maintain();
+        assertTrue(Files.readString(LogFile.CLEANER.in(directory.resolve("log-0"))).contains("removedBelow=3\n"));
     }
 
     @Test

@@ -188,7 +188,6 @@ public final class LogCleaner {
                 return null;
             }
             createCheckpoint();
-            progress.storeRemovedBelow(progress.removedBelow());
             skipped.refresh();
             final long tombstoneLimit = progress.tombstoneLimit();
             storeTombstoneLimit(tombstoneLimit);
@@ -255,6 +254,25 @@ public final class LogCleaner {
                 hasCheckpoint = true;
             } catch (final NoSpaceException | NoDescriptorException e) {
                 // Retried by the next call.
+            }
+        }
+    }
+
+    /** Stores the removal that a follower has learned of, which its leader may soon be unable to repeat. Any thread. */
+    public int storeInheritedRemoval(boolean isClosing) throws IOException {
+        if (progress.removedBelow() == progress.checkpoint().removedBelow()) {
+            return 0;
+        }
+        synchronized (status.flushLock()) {
+            if (status.isFailed() || (status.isClosed() && !isClosing)) {
+                return 0;
+            }
+            try {
+                progress.storeRemovedBelow(progress.removedBelow());
+                return 1;
+            } catch (final NoSpaceException | NoDescriptorException e) {
+                // Retried by the next call.
+                return 0;
             }
         }
     }

@@ -292,7 +292,7 @@ public final class OpenLog implements SizeLimit.Counted {
             retention.observe(nowMs);
             removal.resume();
             storedSettings.maintain(nowMs);
-            final int work = flusher.maintain(nowMs) + snapshots.writePending();
+            final int work = flusher.maintain(nowMs) + snapshots.writePending() + cleaner.storeInheritedRemoval(false);
             if (work > 0
                     || retention.hasScheduled()
                     || (isShared ? flusher.flushDueMs() <= nowMs + FLUSH_NEAR_MS : hasFlushPolicy())) {
@@ -444,6 +444,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 snapshots.writePending();
                 flusher.finish();
                 cleaner.createCheckpoint();
+                cleaner.storeInheritedRemoval(true);
                 storedSettings.finish();
                 // The close stays clean, so that the next open also finds that the log has shrunk.
                 final Segment gone =

@@ -11,6 +11,7 @@ public final class CleanerProgress {
 
     private final LogContext context;
     private final LogSegments segments;
+    private final MaintenanceFlag changed;
     /** As stored on disk. Written under {@code flushLock}. */
     private volatile CleanerCheckpoint cleanerCheckpoint = CleanerCheckpoint.EMPTY;
     /** The highest cleaned offset that a failed write may have stored. Guarded by {@code flushLock}. */
@@ -20,9 +21,10 @@ public final class CleanerProgress {
 
     private volatile long tombstoneLimit = BatchDescriptor.NO_OFFSET;
 
-    CleanerProgress(LogContext context, LogSegments segments) {
+    CleanerProgress(LogContext context, LogSegments segments, MaintenanceFlag changed) {
         this.context = context;
         this.segments = segments;
+        this.changed = changed;
     }
 
     /** See {@code Log.cleanedOffset}. */
@@ -55,6 +57,7 @@ public final class CleanerProgress {
     public void raiseRemovedBelow(long offset) {
         if (offset > copiedRemovedBelow) {
             copiedRemovedBelow = offset;
+            changed.set();
         }
     }
 

@@ -21,6 +21,6 @@ public record LogOwners(
                 segments,
                 new FlushPoint(context.files(), status, bounds, recovered.flushedOffset()),
                 new LogSettings(config, status),
-                new CleanerProgress(context, segments));
+                new CleanerProgress(context, segments, status.changed()));
     }
 }
