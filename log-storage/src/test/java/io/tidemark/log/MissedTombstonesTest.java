@@ -180,7 +180,8 @@ class MissedTombstonesTest {
         log.maintain();
         log.inheritTombstoneRemoval(3);
         log.maintain();
-        assertTrue(Files.readString(LogFile.CLEANER.in(directory.resolve("log-0"))).contains("removedBelow=3\n"));
+        assertTrue(
+                Files.readString(LogFile.CLEANER.in(directory.resolve("log-0"))).contains("removedBelow=3\n"));
     }
 
     @Test
