@@ -78,15 +78,15 @@ final class Rows {
     private void logLatency() {
         section = "Latency of a log";
         String append = "LatencyBenchmark.%sAppend";
-        add("append-p99", "Append, p99", "ns", Kind.TIME, 1.0, chroniclePair(append, "p99", 2));
-        add("append-p9999", "Append, p99.99", "ns", Kind.TIME, null, chroniclePair(append, "p9999", 2));
+        add("append-p99", "Append, p99", "ns", Kind.TIME, 1.0, chroniclePair(append, "p99", 2, 7));
+        add("append-p9999", "Append, p99.99", "ns", Kind.TIME, null, chroniclePair(append, "p9999", 2, 7));
         add(
                 "tail-p50",
                 "From an append to a polling tail, p50",
                 "ns",
                 Kind.TIME,
                 1.0,
-                chroniclePair("LatencyBenchmark.%sTail", "p50", 5));
+                chroniclePair("LatencyBenchmark.%sTail", "p50", 5, 3));
     }
 
     private void reads() {
@@ -118,7 +118,7 @@ final class Rows {
                 "ns",
                 Kind.TIME,
                 4.0,
-                chroniclePair("RandomReadBenchmark.%sSeek", JmhForks.SCORE, 3, "logMiB=128", "valueBytes=100"));
+                chroniclePair("RandomReadBenchmark.%sSeek", JmhForks.SCORE, 3, 3, "logMiB=128", "valueBytes=100"));
     }
 
     private static Figure scan(String label, String method, int records, int bytes) {
@@ -134,8 +134,8 @@ final class Rows {
                 "ms",
                 Kind.TIME,
                 0.4,
-                chroniclePair("OpenBenchmark.%sCreate", JmhForks.MEDIAN, 4));
-        Figure[] large = chroniclePair("OpenBenchmark.%sReopen", JmhForks.MEDIAN, 4, "logMiB=1024");
+                chroniclePair("OpenBenchmark.%sCreate", JmhForks.MEDIAN, 4, 3));
+        Figure[] large = chroniclePair("OpenBenchmark.%sReopen", JmhForks.MEDIAN, 4, 3, "logMiB=1024");
         add("open-again", "Reopen 1 GiB after a clean close", "ms", Kind.TIME, 0.5, large);
         Source small = jmh("OpenBenchmark.tidemarkReopen", 4, 3, "logMiB=16");
         add(
@@ -278,11 +278,12 @@ final class Rows {
     }
 
     /** Pairs two methods whose names have the system in place of {@code %s}. */
-    private static Figure[] chroniclePair(String method, String metric, int warmups, String... parameters) {
+    private static Figure[] chroniclePair(
+            String method, String metric, int warmups, int iterations, String... parameters) {
         return Stream.of(TIDEMARK, CHRONICLE)
                 .map(system -> new Figure(
                         system,
-                        jmh(method.replace("%s", system.toLowerCase(Locale.ROOT)), warmups, 3, parameters),
+                        jmh(method.replace("%s", system.toLowerCase(Locale.ROOT)), warmups, iterations, parameters),
                         metric))
                 .toArray(Figure[]::new);
     }
