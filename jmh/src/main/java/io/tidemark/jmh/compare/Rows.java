@@ -225,7 +225,7 @@ final class Rows {
     private void stateMachine() {
         section = "A replicated counter";
         Load full = new Load(Pace.THROUGHPUT, Long.BYTES, 1, Option.COUNTER);
-        add("counter-rate", "Commands at full load", "commands/s", Kind.RATE, 3.0, jraftPair(full, "rate"));
+        add("counter-rate", "Commands at full load", "commands/s", Kind.RATE, 4.0, jraftPair(full, "rate"));
         Load single = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER);
         add("counter-submit", "One command in flight, p50", "µs", Kind.TIME, 1.0, jraftPair(single, "p50"));
         Load read = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER_READ);
