@@ -117,7 +117,7 @@ public final class BrokerAgents {
                 dependencies.epochClock(),
                 dependencies.random(),
                 controllerSettings(config.controller(), topicDefaults(config)),
-                () -> count(dependencies.security().access()),
+                () -> count(dependencies.security().access(), config.dataBytesMax()),
                 ensemble::members,
                 monitor,
                 throttle));
@@ -328,10 +328,11 @@ public final class BrokerAgents {
         return portOverride == 0 ? boundPort : portOverride;
     }
 
-    private Map<String, Long> count(AccessControl access) {
+    private Map<String, Long> count(AccessControl access, long dataBytesMax) {
         Map<String, Long> counters = new TreeMap<>(LaneCounters.sum(laneCounters));
         coordination.addTo(counters);
         counters.put("disk.low", store.isLowOnSpace() ? 1L : 0L);
+        counters.put("data.bytes.max", dataBytesMax == LogConfig.UNLIMITED ? -1 : dataBytesMax);
         counters.put("requests.denied", access.denials());
         counters.put("log.bytes.scrubbed", store.scrubbedBytes());
         counters.merge("log.corruptions", maintenance.corruptOpens(), Long::sum);

@@ -30,6 +30,7 @@ public enum MetricName {
     LEADER_EPOCHS(COUNTER, "Epochs started as a partition leader"),
     CONTROLLER_TERMS(COUNTER, "Times that this broker became the controller"),
     BROKER_SUSPICIONS(COUNTER, "Times that this broker began to suspect a silent broker"),
+    DATA_BYTES_MAX(GAUGE, "The size limit of all logs, or -1"),
     LOG_TRUNCATIONS(COUNTER, "Log truncations"),
     LOG_BYTES_SCRUBBED(COUNTER, "Bytes of closed segments verified"),
     COPY_OFFSETS(COUNTER, "Offsets by which replicas that are being added here have advanced, sampled every second"),
