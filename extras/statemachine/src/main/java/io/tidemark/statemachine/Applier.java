@@ -3,6 +3,7 @@ package io.tidemark.statemachine;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetOutOfRangeException;
+import io.tidemark.client.RecordHandler;
 import io.tidemark.client.RecordView;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
@@ -10,6 +11,7 @@ import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.WakeupException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.statemachine.MachineStatus.State;
 import io.tidemark.statemachine.core.Lease;
 import io.tidemark.statemachine.core.Limits;
 import io.tidemark.statemachine.core.Outcome;
@@ -18,11 +20,11 @@ import io.tidemark.statemachine.core.SnapshotTask;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,23 +32,34 @@ import org.slf4j.LoggerFactory;
 final class Applier implements Runnable, Replica.Events {
     private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
     private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration SHORT_POLL = Duration.ofMillis(50);
     private static final long RETRY_NS = 50_000_000;
     private static final long WARNING_INTERVAL_NS = 10_000_000_000L;
     private static final long QUORUM_INTERVAL_NS = 10_000_000_000L;
+
+    /** Two renewals of a leader with the default timeout. */
+    private static final long CLOCK_WAIT_NS = 2_000_000_000;
 
     private final Host<?, ?> host;
     private final HostContext context;
     private final Settings settings;
     private final Consumer consumer;
+    private final RecordHandler handler = this::onRecord;
     private final Replica replica;
+    private final Checkpoints checkpoints;
+    private final Upkeep upkeep;
     private final Set<String> withoutQuorum = new HashSet<>();
     private long nextQuorumNs = System.nanoTime();
-    private @Nullable UUID topicId;
     private boolean needsSnapshot = true;
     private boolean isRestoring;
+    private boolean wasWoken;
     private long readyOffset;
+    private long readyOffsetNs;
     private long nextWarningNs = System.nanoTime() + WARNING_INTERVAL_NS / 5;
     private long skipped;
+
+    /** The timestamp of the record that is being applied, or -1 while a state is loaded. */
+    private long timestampMs = -1;
 
     Applier(Host<?, ?> host, Consumer consumer) {
         this.host = host;
@@ -54,24 +67,49 @@ final class Applier implements Runnable, Replica.Events {
         this.settings = context.settings;
         this.consumer = consumer;
         this.replica = new Replica(host.machine, context.id, Limits.STANDARD, this);
+        this.checkpoints = new Checkpoints(host, replica);
+        this.upkeep = new Upkeep(host, replica);
     }
 
     @Override
     public void run() {
-        while (!host.hasEnded()) {
-            // Left set by the application's code, it would end every wait at once.
-            Thread.interrupted();
-            isRestoring = false;
-            try {
-                host.applyRunner.step();
-                step();
-            } catch (Throwable e) {
-                // A poll can be repeated. A command has recorded its failure, and a snapshot may never fit.
-                if (!Runner.isOutOfMemory(e) || isRestoring || e instanceof ClientClosedException) {
-                    throw e;
-                }
-                Runner.pause();
+        try {
+            while (!host.hasEnded()) {
+                stepOrPause();
             }
+        } catch (ClientClosedException e) {
+            finish();
+            throw e;
+        }
+        finish();
+    }
+
+    private void stepOrPause() {
+        // Left set by the application's code, it would end every wait at once.
+        Thread.interrupted();
+        isRestoring = false;
+        try {
+            host.applyRunner.step();
+            step();
+        } catch (Throwable e) {
+            // A poll can be repeated. A command has recorded its failure, and a snapshot may never fit.
+            if (!Runner.isOutOfMemory(e) || isRestoring || e instanceof ClientClosedException) {
+                throw e;
+            }
+            Runner.pause();
+        }
+    }
+
+    private void finish() {
+        if (host.failedOffset >= 0 || needsSnapshot) {
+            return;
+        }
+        upkeep.recordResults(System.nanoTime(), true);
+        try {
+            Thread.interrupted();
+            checkpoints.write();
+        } catch (RuntimeException e) {
+            LOG.warn("state machine {} will start from its previous checkpoint", settings.name(), e);
         }
     }
 
@@ -84,9 +122,8 @@ final class Applier implements Runnable, Replica.Events {
                 poll();
             }
         } catch (WakeupException e) {
-            if (!needsSnapshot && !host.hasEnded()) {
-                host.reads.serve();
-            }
+            wasWoken = true;
+            serveReads();
         } catch (OffsetOutOfRangeException e) {
             if (!needsSnapshot && e.logStartOffset() <= replica.nextOffset()) {
                 throw e;
@@ -98,7 +135,14 @@ final class Applier implements Runnable, Replica.Events {
             if (!e.retriable() || deleted || e instanceof ClientClosedException) {
                 throw e;
             }
+            serveReads();
             awaitRetry(e);
+        }
+    }
+
+    private void serveReads() {
+        if (context.ready && !needsSnapshot && replica.isConsistent() && !host.hasEnded()) {
+            host.reads.serve();
         }
     }
 
@@ -113,34 +157,53 @@ final class Applier implements Runnable, Replica.Events {
 
     private void catchUp() {
         final TopicPartition commands = settings.commands();
-        if (topicId == null) {
-            ensure(settings.snapshots().topic());
-            topicId = ensure(commands.topic()).topicId();
-            setQuorumIfDue();
-        } else if (!topicId.equals(
-                context.client.admin().describeTopic(commands.topic()).topicId())) {
-            throw new IllegalStateException("the topic was recreated: topic=" + commands.topic());
-        }
+        checkpoints.open();
+        final UUID topicId = checkTopics();
         consumer.assign(List.of(commands));
         if (!context.ready) {
-            readyOffset =
-                    consumer.readBarrier(List.of(commands)).values().iterator().next();
+            readyOffset = Objects.requireNonNull(
+                    consumer.readBarrier(List.of(commands)).get(commands));
+            readyOffsetNs = System.nanoTime();
+            host.monitor.onEndOffset(readyOffset);
         }
-        context.obstacle = "restoring a snapshot";
-        try (SnapshotLoader loader = new SnapshotLoader(context, host::checkRunning)) {
-            isRestoring = true;
-            loader.load(replica);
+        timestampMs = -1;
+        if (!checkpoints.resume(topicId, readyOffset)) {
+            context.enter(State.RESTORING, "restoring a snapshot");
+            host.snapshots.onCompared(new IllegalStateException("the host fell behind the log during its snapshot"));
+            try (SnapshotLoader loader = new SnapshotLoader(host)) {
+                isRestoring = true;
+                loader.load(replica, checkpoints::beforeRestore);
+            }
+            isRestoring = false;
         }
-        isRestoring = false;
         consumer.seek(commands, replica.nextOffset());
-        context.nextOffset = replica.nextOffset();
-        context.obstacle = "replaying the log";
+        context.advanceTo(replica.nextOffset());
+        context.enter(State.REPLAYING, "replaying the log");
         host.submissions.onRestored(replica);
         needsSnapshot = false;
     }
 
+    /** Returns the id of the commands topic. */
+    private UUID checkTopics() {
+        final String commands = settings.commands().topic();
+        UUID topicId = context.topicId;
+        if (topicId == null) {
+            ensure(settings.snapshots().topic());
+            topicId = ensure(commands).topicId();
+            setQuorumIfDue();
+            context.sizeLimit.refresh(context.client.admin());
+            context.sizeLimit.requirePossible();
+            context.topicId = topicId;
+        } else if (!topicId.equals(
+                context.client.admin().describeTopic(commands).topicId())) {
+            throw new IllegalStateException("the topic was recreated: topic=" + commands);
+        }
+        return topicId;
+    }
+
     private TopicDescription ensure(String name) {
         final TopicDescription topic = Topics.ensure(context.client.admin(), name, settings);
+        Topics.check(topic, settings);
         if (Topics.lacksQuorum(topic)) {
             withoutQuorum.add(name);
         }
@@ -156,50 +219,92 @@ final class Applier implements Runnable, Replica.Events {
     }
 
     private void poll() {
-        if (!host.ready.isDone() && replica.nextOffset() >= readyOffset && !replica.isRestoreUnconfirmed()) {
-            context.obstacle = null;
+        if (!host.ready.isDone() && hasCaughtUp()) {
+            upkeep.observe(System.nanoTime());
+            context.enter(State.READY, null);
             host.onReady();
         }
-        if (consumer.poll(POLL, this::onRecord) > 0 && context.ready && context.obstacle != null) {
-            context.obstacle = null;
+        // A poll that is woken delivers nothing, so one that cannot be woken follows.
+        final boolean waits = !wasWoken && host.reads.beginWait(context.ready && replica.isConsistent());
+        final Duration timeout = context.ready && !upkeep.isWaiting() ? POLL : SHORT_POLL;
+        wasWoken = false;
+        final int count;
+        try {
+            count = consumer.poll(waits ? timeout : Duration.ZERO, handler);
+        } finally {
+            host.reads.endWait();
         }
-        host.reads.serve();
-        if (context.ready
-                && replica.holdsLease()
-                && replica.isSnapshotDue(settings.snapshotEvery())
-                && host.snapshots.isIdle()
-                && !host.hold.postponesSnapshots(System.nanoTime())) {
-            var unused = host.snapshots.request();
+        if (count > 0 && context.ready && context.obstacle != null) {
+            context.enter(State.READY, null);
         }
+        serveReads();
+        final long nowNs = System.nanoTime();
+        upkeep.observe(nowNs);
+        upkeep.act(nowNs);
+        checkpoints.writeIfDue(nowNs);
+    }
+
+    private boolean hasCaughtUp() {
+        return replica.nextOffset() >= readyOffset
+                && replica.isConsistent()
+                && (!context.clock.isInDoubt(System.currentTimeMillis())
+                        || System.nanoTime() - readyOffsetNs >= CLOCK_WAIT_NS);
     }
 
     private void onRecord(RecordView record) {
         host.checkRunning();
         final byte[] value = record.value();
+        timestampMs = record.timestamp();
         try {
-            replica.apply(record.offset(), record.timestamp(), value);
+            replica.apply(record.offset(), timestampMs, value);
         } catch (Throwable e) {
             host.failedOffset = record.offset();
             host.applyRunner.fail(e);
             throw e;
         }
-        context.nextOffset = replica.nextOffset();
+        context.advanceTo(replica.nextOffset());
+        if (host.reads.isDue()) {
+            serveReadsInPoll();
+        }
+    }
+
+    /** The record is applied, so nothing may be thrown that makes the consumer deliver it again. */
+    private void serveReadsInPoll() {
+        try {
+            serveReads();
+        } catch (OutOfMemoryError e) {
+            // They are served after the poll.
+        }
     }
 
     @Override
     public void onOutcome(long sequence, Outcome outcome) {
-        context.nextOffset = replica.nextOffset();
+        context.advanceTo(replica.nextOffset());
         host.submissions.onOutcome(sequence, outcome);
     }
 
     @Override
     public void onLease(Lease lease) {
+        if (lease.host() == 0 || lease.host() == context.id) {
+            context.clock.onNoOtherLeader(System.currentTimeMillis(), System.nanoTime());
+        } else if (timestampMs < 0) {
+            context.clock.onOtherLeader(replica.timeMs(), false, System.nanoTime());
+        } else {
+            context.clock.onTime(replica.timeMs(), System.nanoTime());
+            context.clock.onOtherLeader(timestampMs, lease.offset() >= readyOffset, System.nanoTime());
+        }
         host.duties.onLease(lease);
     }
 
     @Override
     public void onSnapshotRequest(long id, Supplier<SnapshotTask> capture) {
-        host.snapshots.onRequest(id, capture);
+        host.snapshots.onRequest(id, () -> {
+            upkeep.requireAgreement();
+            checkpoints.write();
+            final SnapshotTask task = capture.get();
+            upkeep.compareBelow(task.offset());
+            return task;
+        });
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.tidemark.statemachine.core.Records;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,7 @@ final class Duties<C, R> {
 
     private long currentTerm;
     private final StateMachine<C, R> machine;
+    private final BooleanSupplier isInMachine;
     private final BiFunction<Long, C, CompletableFuture<R>> submitInTerm;
 
     // Guarded by the monitor.
@@ -35,12 +37,15 @@ final class Duties<C, R> {
     Duties(
             HostContext host,
             StateMachine<C, R> machine,
+            BooleanSupplier isInMachine,
             BiFunction<Long, C, CompletableFuture<R>> submitInTerm,
             Runnable onEnded) {
         this.host = host;
         this.machine = machine;
+        this.isInMachine = isInMachine;
         this.submitInTerm = submitInTerm;
         this.election = new Election(host.id, host.settings.leaderTimeout().toNanos(), System.nanoTime());
+        election.mayLead(host.settings.mayLead());
         this.runner = host.settings.runner("duties");
         this.thread = runner.newThread(this::run, onEnded);
     }
@@ -60,8 +65,31 @@ final class Duties<C, R> {
             }
         }
         if (record != null) {
-            host.tryAppend(record);
+            host.tryAppend(record, (position, failure) -> {
+                if (position != null) {
+                    onStored(record);
+                }
+            });
         }
+    }
+
+    /** A slow leader stays, but not one that a query or callback blocks, or that is behind by the timeout of a call. */
+    private synchronized void onStored(byte[] record) {
+        final long nowNs = System.nanoTime();
+        if (isInMachine.getAsBoolean()
+                || host.hasProgressed(host.settings.leaderTimeout().toNanos() / 2, nowNs)) {
+            election.onStored(record, host.settings.timeout().toNanos(), nowNs);
+        }
+    }
+
+    synchronized void mayLead(boolean value) {
+        election.mayLead(value);
+        notifyAll();
+    }
+
+    synchronized void giveWay(boolean value) {
+        election.giveWay(value);
+        notifyAll();
     }
 
     boolean isLeader() {
@@ -134,7 +162,10 @@ final class Duties<C, R> {
     }
 
     private synchronized void abandon(long term) {
-        election.abandon(term, System.nanoTime());
+        if (activeTerm() == term) {
+            election.abandon(term, System.nanoTime());
+            notifyAll();
+        }
     }
 
     private synchronized long awaitChange(long term) {
@@ -172,6 +203,11 @@ final class Duties<C, R> {
         @Override
         public CompletableFuture<R> submit(C command) {
             return submitInTerm.apply(token, command);
+        }
+
+        @Override
+        public void resign() {
+            abandon(token);
         }
 
         @Override

@@ -8,6 +8,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.core.Hold;
+import io.tidemark.statemachine.core.SnapshotSchedule;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +29,6 @@ final class Host<C, R> {
     private static final long CLOSE_STEP_NS = 2_000_000_000;
     private static final long CLOSE_NS = 6 * CLOSE_STEP_NS;
 
-    /** Queries wait for at most this many commands. */
     private static final int POLL_RECORDS = 2048;
 
     final HostContext context;
@@ -38,6 +38,8 @@ final class Host<C, R> {
     final Duties<C, R> duties;
     final SnapshotWriter snapshots;
     final Hold hold;
+    final SnapshotSchedule schedule;
+    final HostMonitor monitor;
     final CompletableFuture<Void> ready;
     final CompletableFuture<Void> stopped;
     final Runner applyRunner;
@@ -67,10 +69,12 @@ final class Host<C, R> {
                 ConsumerConfig.builder().maxPollRecords(POLL_RECORDS).build());
         this.submissions = new Submissions<>(context, machine);
         this.reads = new Reads(context, consumer);
-        this.duties =
-                new Duties<>(context, application, (term, command) -> submit(null, term, command), this::wakeTimer);
-        this.snapshots = new SnapshotWriter(context);
+        this.duties = new Duties<>(
+                context, application, machine::isBusy, (term, command) -> submit(null, term, command), this::wakeTimer);
         this.hold = new Hold(context.id, System.nanoTime());
+        this.schedule = new SnapshotSchedule(context.id, System.nanoTime());
+        this.monitor = new HostMonitor(this, consumer);
+        this.snapshots = new SnapshotWriter(context, hold, schedule, monitor);
         this.ready = context.newFuture();
         this.stopped = context.newFuture();
         this.applyRunner = settings.runner("apply");
@@ -111,9 +115,14 @@ final class Host<C, R> {
     CompletableFuture<R> submit(@Nullable RequestId id, long term, C command) {
         checkNotInMachine();
         final byte[] encoded = machine.encode(command);
-        Headroom.requireStack();
         endIfFailed();
         return submissions.submit(id, term, encoded);
+    }
+
+    CompletableFuture<R> upgrade(int version) {
+        checkNotInMachine();
+        endIfFailed();
+        return submissions.upgrade(version);
     }
 
     void onReady() {
@@ -131,6 +140,13 @@ final class Host<C, R> {
         if (holdRecord != null) {
             context.tryAppend(holdRecord);
         }
+    }
+
+    /** Returns why the host has ended, or null. */
+    @Nullable
+    TidemarkException endReason() {
+        endIfFailed();
+        return endReason.get();
     }
 
     boolean hasEnded() {
@@ -152,6 +168,7 @@ final class Host<C, R> {
         if (cause == null) {
             return;
         }
+        Headroom.requireStack();
         if (endReason.get() == null) {
             end(reasonFor(cause));
         }
@@ -168,7 +185,7 @@ final class Host<C, R> {
         if (cause instanceof HostStoppedException known && failedOffset < 0) {
             return known;
         }
-        final long offset = failedOffset >= 0 ? failedOffset : context.nextOffset;
+        final long offset = failedOffset >= 0 ? failedOffset : context.nextOffset();
         return new HostStoppedException(
                 "the state machine stopped: name=" + context.settings.name() + ", offset=" + offset + ", cause="
                         + cause,
@@ -178,8 +195,7 @@ final class Host<C, R> {
     }
 
     void checkRunning() {
-        endIfFailed();
-        final TidemarkException reason = endReason.get();
+        final TidemarkException reason = endReason();
         if (reason != null) {
             throw reason;
         }
@@ -219,6 +235,8 @@ final class Host<C, R> {
 
     private void tick() {
         final long nowNs = System.nanoTime();
+        context.sampleProgress(nowNs);
+        monitor.tick(nowNs);
         submissions.expire(nowNs);
         reads.expire(nowNs);
         snapshots.expire(nowNs);

@@ -6,9 +6,11 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.metrics.Metric;
 import io.tidemark.statemachine.core.Records;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +61,8 @@ public final class Replicated<C, R> implements AutoCloseable {
 
     /**
      * Submits a command, which is applied at most once, whatever is retried or fails over. Commands of one host apply
-     * in the order of the calls. Blocks only while 16,384 commands or 8 MiB are pending.
+     * in the order of the calls. Blocks while 16,384 commands or 8 MiB are pending, or more than the host applies in
+     * about a second. A stored command does not time out while the host applies the commands before it.
      *
      * @return the result, once this host has applied the command. After a failure, {@link
      *     TidemarkException#outcomeUnknown()} says whether the command may have been applied, or still may be. Fails
@@ -73,7 +76,7 @@ public final class Replicated<C, R> implements AutoCloseable {
     /**
      * Like {@link #submit(Object)}, but repeatable: on any host, the same id and command return the first result. Hosts
      * retain the last 100,000 ids and 8 MiB of their results. Beyond that, the future fails with the reason {@code
-     * DUPLICATE_SEQUENCE}, and the command is not applied again.
+     * DUPLICATE_SEQUENCE}, and for a command with other bytes with {@code INVALID_REQUEST}. Neither is applied again.
      */
     public CompletableFuture<R> submit(RequestId id, C command) {
         return host.submit(Objects.requireNonNull(id, "id"), Records.NO_TERM, command);
@@ -98,7 +101,7 @@ public final class Replicated<C, R> implements AutoCloseable {
             throw new TidemarkException(
                     ErrorCode.REQUEST_TIMED_OUT, "the host is not ready: " + host.context.describe(), e);
         }
-        return new RequestId(host.context.nextOffset, UUID.randomUUID());
+        return new RequestId(host.context.nextOffset(), UUID.randomUUID());
     }
 
     /**
@@ -114,9 +117,42 @@ public final class Replicated<C, R> implements AutoCloseable {
     }
 
     /**
+     * Like {@link #read}, but asks no broker, so the state may be stale. It also works while the brokers are down, once
+     * the host has been {@link #ready()}. In the query, {@link #appliedOffset()} is the offset of the state.
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> readLocal(Supplier<T> query) {
+        return readAtLeast(-1, query);
+    }
+
+    /**
+     * Like {@link #readLocal}, once this host has applied an offset. A caller sees its own commands on any host if it
+     * passes the {@link #appliedOffset()} of the host on which they have completed.
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> readAtLeast(long offset, Supplier<T> query) {
+        host.checkNotInMachine();
+        host.endIfFailed();
+        return host.reads.addLocal(Math.min(offset, Long.MAX_VALUE - 2) + 1, Objects.requireNonNull(query, "query"));
+    }
+
+    /**
+     * Makes a version of the application's logic take effect, at the same offset on every host. Call it once all hosts
+     * run code that has the version, because the others stop there. Has no effect if that or a later one is in effect.
+     *
+     * @return completes and fails like a command
+     * @throws IllegalArgumentException if this host's {@link StateMachine#logicVersion()} is lower
+     */
+    public CompletableFuture<Void> upgrade(int version) {
+        if (version < 1 || version > host.machine.logicVersion()) {
+            throw new IllegalArgumentException("the machine does not have this version: version=" + version
+                    + ", allowed: 1 to its logicVersion(), which is " + host.machine.logicVersion());
+        }
+        return host.upgrade(version).thenApply(none -> null);
+    }
+
+    /**
      * Has this host write a snapshot, in addition to the automatic ones.
      *
-     * @return the snapshot's offset, once it is stored
+     * @return the snapshot's offset, once it is stored and has been read back. Fails on a host that has diverged
      */
     public CompletableFuture<Long> snapshot() {
         host.checkNotInMachine();
@@ -139,12 +175,27 @@ public final class Replicated<C, R> implements AutoCloseable {
 
     /** Returns the offset of the last record that this host has applied, or -1. */
     public long appliedOffset() {
-        return host.context.nextOffset - 1;
+        return host.context.nextOffset() - 1;
     }
 
     /** Returns whether this host has an active {@link Term}. Any host accepts commands and reads. */
     public boolean isLeader() {
         return !host.hasEnded() && host.duties.isLeader();
+    }
+
+    /** Sets whether this host runs the leader's duties. False also ends its term. It still takes snapshots. */
+    public void mayLead(boolean value) {
+        host.duties.mayLead(value);
+    }
+
+    /** Returns this host's state and progress. Never waits for the brokers or the application, also after a stop. */
+    public MachineStatus status() {
+        return host.monitor.status();
+    }
+
+    /** Returns the {@link #status()} as metrics named {@code machine.*}, with the name in the label {@code machine}. */
+    public List<Metric> metrics() {
+        return HostMonitor.metrics(status());
     }
 
     /**
@@ -169,6 +220,8 @@ public final class Replicated<C, R> implements AutoCloseable {
         private long snapshotEvery;
         private Duration timeout = Duration.ofSeconds(30);
         private Duration leaderTimeout = Duration.ofSeconds(5);
+        private boolean mayLead = true;
+        private boolean checksResults = true;
 
         private Builder(String name, @Nullable Broker broker, @Nullable Client client) {
             if (Objects.requireNonNull(name, "name").isEmpty()) {
@@ -215,6 +268,21 @@ public final class Replicated<C, R> implements AutoCloseable {
             return this;
         }
 
+        /** Sets the first value of {@link Replicated#mayLead}. Default true. */
+        public Builder mayLead(boolean value) {
+            mayLead = value;
+            return this;
+        }
+
+        /**
+         * Sets whether this host compares its results with those in the log. Default true. Without that, its snapshots
+         * make its state that of all hosts, even if it contradicts results that callers have seen.
+         */
+        public Builder checkResults(boolean value) {
+            checksResults = value;
+            return this;
+        }
+
         private static long positive(String what, long value) {
             if (value < 1) {
                 throw new IllegalArgumentException(what + " must be 1 or more: " + what + "=" + value);
@@ -239,7 +307,7 @@ public final class Replicated<C, R> implements AutoCloseable {
          * Starts a host and returns at once, so hosts can start in any order. In the background, it creates the topics,
          * restores the newest snapshot and replays the log. If an existing topic has unsafe settings, the host stops.
          *
-         * @param machine an empty machine that no other host uses
+         * @param machine a machine that no other host uses, and that is empty unless it is persistent
          * @throws IllegalArgumentException if the name does not make valid topic names
          */
         public <C, R> Replicated<C, R> start(StateMachine<C, R> machine, Codec<C> commands, Codec<R> results) {
@@ -251,7 +319,9 @@ public final class Replicated<C, R> implements AutoCloseable {
                     durability,
                     snapshotEvery,
                     timeout,
-                    leaderTimeout);
+                    leaderTimeout,
+                    mayLead,
+                    checksResults);
             // Validates the longer topic name.
             settings.snapshots();
             final Client used = broker == null ? Objects.requireNonNull(client) : broker.client();

@@ -17,7 +17,9 @@ record Settings(
         NewTopic.Durability durability,
         long snapshotEvery,
         Duration timeout,
-        Duration leaderTimeout) {
+        Duration leaderTimeout,
+        boolean mayLead,
+        boolean checksResults) {
     TopicPartition commands() {
         return new TopicPartition(name + ".commands", 0);
     }

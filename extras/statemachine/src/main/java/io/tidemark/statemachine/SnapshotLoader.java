@@ -1,45 +1,37 @@
 package io.tidemark.statemachine;
 
 import io.tidemark.client.ConsumedRecord;
-import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetOutOfRangeException;
-import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.log.TopicPartition;
+import io.tidemark.statemachine.core.Records;
 import io.tidemark.statemachine.core.Replica;
 import io.tidemark.statemachine.core.SnapshotScan;
 import io.tidemark.statemachine.core.StoredSnapshot;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One attempt to restore the newest intact snapshot: a pass that verifies, then a pass that streams. */
+/** One attempt to restore the newest usable snapshot: a pass that verifies, then a pass that streams. */
 final class SnapshotLoader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotLoader.class);
-    private static final Duration POLL = Duration.ofMillis(100);
 
     private final HostContext host;
+    private final HostMonitor monitor;
     private final Runnable checkRunning;
-    private final TopicPartition partition;
-    private final Consumer consumer;
-    private final ArrayDeque<ConsumedRecord> fetched = new ArrayDeque<>();
-    private long end;
+    private final SnapshotReader reader;
 
     /** Kept because the application's {@code restore} may wrap or ignore it. */
     private @Nullable TidemarkException readFailure;
 
-    SnapshotLoader(HostContext host, Runnable checkRunning) {
-        this.host = host;
-        this.checkRunning = checkRunning;
-        this.partition = host.settings.snapshots();
-        this.consumer = host.client.consumer();
+    SnapshotLoader(Host<?, ?> owner) {
+        this.host = owner.context;
+        this.monitor = owner.monitor;
+        this.checkRunning = owner::checkRunning;
+        this.reader = new SnapshotReader(host, checkRunning);
     }
 
     /**
@@ -47,52 +39,66 @@ final class SnapshotLoader implements AutoCloseable {
      *
      * @throws TidemarkException a retriable one, or {@link OffsetOutOfRangeException}, if another attempt may succeed
      */
-    void load(Replica replica) {
-        final List<TopicPartition> commands = List.of(host.settings.commands());
-        consumer.assign(List.of(partition));
+    void load(Replica replica, Runnable beforeRestore) {
         // In this order: a trim follows the acknowledgement of the snapshot that allows it.
-        final long logStart = only(consumer.beginningOffsets(commands));
-        end = only(consumer.readBarrier(List.of(partition)));
-        final long start = only(consumer.beginningOffsets(List.of(partition)));
-        consumer.seek(partition, start);
-        final SnapshotScan scan = new SnapshotScan();
-        for (ConsumedRecord record = next(); record != null; record = next()) {
-            scan.accept(record.offset(), record.value());
-        }
-        final StoredSnapshot snapshot = scan.newest(logStart);
+        final long logStart = reader.startOf(host.settings.commands());
+        final SnapshotScan scan = reader.scan(0);
+        final List<StoredSnapshot> usable = scan.from(logStart);
         if (scan.isNewestCorrupt()) {
             LOG.warn("state machine {} ignores its newest snapshot, which is corrupt", host.settings.name());
         }
-        if (snapshot != null) {
-            restore(replica, snapshot);
-        } else if (logStart != only(consumer.beginningOffsets(commands))) {
+        if (!usable.isEmpty()) {
+            replica.requireVersion(usable.get(0).version());
+            beforeRestore.run();
+            restoreAny(replica, usable, logStart);
+        } else if (logStart != reader.startOf(host.settings.commands())) {
             throw new TidemarkException(ErrorCode.OFFSET_NOT_AVAILABLE, "the log was trimmed during the search", null);
         } else if (logStart > 0 || replica.isRestoreIncomplete()) {
+            // A running host takes over a request that stays unanswered.
+            host.tryAppend(Records.snapshotRequest(host.id, host.newId()));
             throw new IllegalStateException("no intact snapshot reaches the log: logStartOffset=" + logStart
-                    + ", topic=" + partition.topic() + "; restore both topics from a backup");
+                    + ", topic=" + host.settings.snapshots().topic() + "; keep the other hosts running until one has"
+                    + " written a snapshot, and start this one again; if none runs, restore both topics from a backup");
         }
     }
 
-    private static long only(Map<TopicPartition, Long> offsets) {
-        return offsets.values().iterator().next();
-    }
-
-    private void restore(Replica replica, StoredSnapshot snapshot) {
-        fetched.clear();
-        consumer.seek(partition, snapshot.firstChunk());
-        try {
-            replica.restore(snapshot, this::nextValue);
-        } catch (IOException | RuntimeException e) {
-            if (readFailure != null) {
-                throw readFailure;
+    private void restoreAny(Replica replica, List<StoredSnapshot> newestFirst, long logStart) {
+        Exception first = null;
+        for (StoredSnapshot snapshot : newestFirst) {
+            try {
+                restore(replica, snapshot);
+                return;
+            } catch (IOException | RuntimeException e) {
+                if (readFailure != null) {
+                    throw readFailure;
+                }
+                checkRunning.run();
+                monitor.onSnapshotEnded(e);
+                LOG.error(
+                        "state machine {} cannot restore a snapshot, and uses an earlier one if there is one:"
+                                + " offset={}; correct snapshot() or restore() before the next trim deletes that one",
+                        host.settings.name(),
+                        snapshot.offset(),
+                        e);
+                first = first == null ? e : first;
             }
-            throw new HostStoppedException(
-                    "the state machine stopped, because restore failed: name=" + host.settings.name() + ", offset="
-                            + snapshot.offset() + ", cause=" + e,
-                    snapshot.offset(),
-                    e,
-                    false);
         }
+        final long offset = newestFirst.get(0).offset();
+        throw new HostStoppedException(
+                "the state machine stopped, because restore failed and no earlier snapshot is usable: name="
+                        + host.settings.name() + ", offset=" + offset + ", cause=" + first + "; correct restore()"
+                        + (logStart > 0
+                                ? ", or call snapshot() on a running host"
+                                : ", or delete the records of "
+                                        + host.settings.snapshots().topic() + " to replay the whole log"),
+                offset,
+                first,
+                false);
+    }
+
+    private void restore(Replica replica, StoredSnapshot snapshot) throws IOException {
+        reader.seek(snapshot.firstChunk());
+        replica.restore(snapshot, this::nextValue);
         LOG.info(
                 "state machine {} restored a snapshot: offset={}, bytes={}",
                 host.settings.name(),
@@ -102,7 +108,7 @@ final class SnapshotLoader implements AutoCloseable {
 
     private byte[] nextValue() {
         try {
-            final ConsumedRecord record = next();
+            final ConsumedRecord record = reader.next();
             if (record == null) {
                 throw new TidemarkException(ErrorCode.CORRUPT_BATCH, "a verified chunk cannot be read again", null);
             }
@@ -113,28 +119,8 @@ final class SnapshotLoader implements AutoCloseable {
         }
     }
 
-    /** Returns the next readable record, or null at the end. */
-    private @Nullable ConsumedRecord next() {
-        while (fetched.isEmpty() && consumer.position(partition) < end) {
-            checkRunning.run();
-            try {
-                fetched.addAll(consumer.poll(POLL));
-            } catch (RecordsLostException e) {
-                LOG.warn("state machine {} skips lost chunks: {}", host.settings.name(), e.getMessage());
-                consumer.seek(partition, e.toOffset());
-            } catch (TidemarkException e) {
-                if (e.reason() != ErrorCode.CORRUPT_BATCH) {
-                    throw e;
-                }
-                LOG.warn("state machine {} skips a corrupt chunk: {}", host.settings.name(), e.getMessage());
-                consumer.seek(partition, consumer.position(partition) + 1);
-            }
-        }
-        return fetched.poll();
-    }
-
     @Override
     public void close() {
-        consumer.close();
+        reader.close();
     }
 }

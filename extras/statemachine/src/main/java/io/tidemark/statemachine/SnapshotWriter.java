@@ -1,44 +1,49 @@
 package io.tidemark.statemachine;
 
-import io.tidemark.client.Producer;
-import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.statemachine.core.Hold;
 import io.tidemark.statemachine.core.Records;
+import io.tidemark.statemachine.core.SnapshotSchedule;
 import io.tidemark.statemachine.core.SnapshotTask;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Requests this host's snapshots, one at a time, writes each on a new thread, and then trims both topics. */
+/** Requests this host's snapshots, one at a time, and has a new thread store each. */
 final class SnapshotWriter {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);
-    private static final int CHUNK_BYTES = 128 << 10;
-    private static final int BUFFER_BYTES = 4 << 20;
 
     private final HostContext host;
+    private final Hold hold;
+    private final SnapshotSchedule schedule;
+    private final HostMonitor monitor;
 
     // Guarded by the monitor.
     private @Nullable Attempt next;
     private @Nullable Attempt current;
     private @Nullable Thread thread;
     private @Nullable TidemarkException rejection;
+    private CompletableFuture<Void> compared = new CompletableFuture<>();
+    private @Nullable TidemarkException requestFailure;
     private long chunkDeadlineNs;
     private boolean hasWarned;
 
     /** The deadline is for the request to appear in the log. */
     private record Attempt(long id, long deadlineNs, CompletableFuture<Long> future) {}
 
-    SnapshotWriter(HostContext host) {
+    SnapshotWriter(HostContext host, Hold hold, SnapshotSchedule schedule, HostMonitor monitor) {
         this.host = host;
+        this.hold = hold;
+        this.schedule = schedule;
+        this.monitor = monitor;
     }
 
     /** Returns the offset of a snapshot that starts after this call. */
@@ -70,8 +75,19 @@ final class SnapshotWriter {
             id = next.id;
             current = new Attempt(id, host.deadlineNs(), next.future);
             next = null;
+            requestFailure = null;
         }
-        host.tryAppend(Records.snapshotRequest(host.id, id));
+        host.tryAppend(Records.snapshotRequest(host.id, id), (position, failure) -> onRequestSent(id, failure));
+    }
+
+    private synchronized void onRequestSent(long id, @Nullable TidemarkException failure) {
+        if (current != null
+                && current.id == id
+                && failure != null
+                && !failure.retriable()
+                && !failure.outcomeUnknown()) {
+            requestFailure = failure;
+        }
     }
 
     void expire(long nowNs) {
@@ -83,12 +99,21 @@ final class SnapshotWriter {
             if (thread != null && !thread.isAlive()) {
                 // Its cleanup kept failing. The request times out.
                 thread = null;
+                hold.onWriting(false, nowNs);
             }
-            if (overdue == null || thread != null || nowNs - overdue.deadlineNs < 0) {
+            if (overdue == null || thread != null || (requestFailure == null && nowNs - overdue.deadlineNs < 0)) {
                 return;
             }
-            timeout = new TidemarkException(
-                    ErrorCode.REQUEST_TIMED_OUT, "the snapshot request timed out: " + host.describe(), null);
+            timeout = requestFailure != null
+                    ? requestFailure
+                    : new TidemarkException(
+                            ErrorCode.REQUEST_TIMED_OUT, "the snapshot request timed out: " + host.describe(), null);
+            monitor.onSnapshotEnded(timeout);
+            if (requestFailure != null) {
+                schedule.onEnded(false, nowNs);
+                LOG.error("state machine {} could not request a snapshot", host.settings.name(), timeout);
+            }
+            requestFailure = null;
             next = current == null ? null : next;
             current = null;
         }
@@ -123,14 +148,17 @@ final class SnapshotWriter {
             current = attempt;
             hasWarned = false;
             onProgress();
+            final CompletableFuture<Void> comparison = new CompletableFuture<>();
+            compared = comparison;
             final Runner runner = host.settings.runner("snapshot");
             thread = runner.newThread(
                     () -> {
                         runner.step();
-                        write(captured.join());
+                        write(captured.join(), comparison);
                     },
                     () -> finish(attempt, captured, runner.failure()));
             thread.start();
+            hold.onWriting(true, System.nanoTime());
         }
         try {
             captured.complete(capture.get());
@@ -147,6 +175,11 @@ final class SnapshotWriter {
         synchronized (this) {
             closed = rejection != null;
             if (Thread.currentThread().equals(thread)) {
+                if (!closed) {
+                    monitor.onSnapshotEnded(failure);
+                }
+                hold.onWriting(false, System.nanoTime());
+                schedule.onEnded(failure == null, System.nanoTime());
                 current = null;
                 thread = null;
             }
@@ -156,7 +189,7 @@ final class SnapshotWriter {
         } else {
             if (!closed) {
                 LOG.error(
-                        "state machine {} could not write a snapshot; the log grows until one succeeds",
+                        "state machine {} could not write a snapshot; the log grows until a host writes one",
                         host.settings.name(),
                         failure);
             }
@@ -164,66 +197,38 @@ final class SnapshotWriter {
         }
     }
 
-    private void write(SnapshotTask task) {
+    private void write(SnapshotTask task, CompletableFuture<Void> comparison) {
+        final SnapshotUpload upload = new SnapshotUpload(host, this::checkProgress);
         try {
-            store(task);
+            final UUID topicId;
+            try (task) {
+                host.sizeLimit.refresh(host.client.admin());
+                comparison.join();
+                topicId = upload.write(task);
+            }
+            upload.complete(task, topicId);
         } catch (IOException e) {
             throw new CompletionException(e);
         }
     }
 
-    private void store(SnapshotTask task) throws IOException {
-        final Settings settings = host.settings;
-        final AtomicReference<@Nullable TidemarkException> sendFailure = new AtomicReference<>();
-        try (task) {
-            send(task, sendFailure);
+    private synchronized void checkProgress() {
+        if (rejection != null) {
+            throw rejection;
         }
-        final SnapshotTask.Trim trim;
-        synchronized (task) {
-            trim = task.trim();
-        }
-        if (trim == null) {
-            throw new IOException("a record of the snapshot was not stored", sendFailure.get());
-        }
-        host.producer
-                .send(settings.commands().topic(), 0, null, task.doneRecord())
-                .join();
-        LOG.info("state machine {} wrote a snapshot: offset={}", settings.name(), task.offset());
-        if (trim.commands() > 0) {
-            try {
-                host.client.admin().deleteRecords(settings.commands().topic(), 0, trim.commands());
-                host.client.admin().deleteRecords(settings.snapshots().topic(), 0, trim.snapshots());
-            } catch (TidemarkException e) {
-                LOG.warn(
-                        "state machine {} trims its topics after the next snapshot: {}", settings.name(), e.toString());
-            }
-        }
+        onProgress();
     }
 
-    private void send(SnapshotTask task, AtomicReference<@Nullable TidemarkException> sendFailure) throws IOException {
-        final String topic = host.settings.snapshots().topic();
-        final Producer producer = host.client.producer(
-                ProducerConfig.builder().bufferBytes(BUFFER_BYTES).build());
-        try {
-            task.write(CHUNK_BYTES, record -> {
-                final TidemarkException earlier = sendFailure.get() == null ? rejection() : sendFailure.get();
-                if (earlier != null) {
-                    throw earlier;
-                }
-                onProgress();
-                producer.send(topic, 0, null, record, (position, failure) -> {
-                    if (position == null) {
-                        sendFailure.compareAndSet(null, failure);
-                    } else {
-                        synchronized (task) {
-                            task.onAcknowledged(position.offset());
-                        }
-                    }
-                });
-            });
-            producer.flush();
-        } finally {
-            producer.close(Duration.ZERO);
+    /** Lets the snapshot in progress be written, because its results agree with the log's, or else fails it. */
+    void onCompared(@Nullable Exception failure) {
+        final CompletableFuture<Void> awaited;
+        synchronized (this) {
+            awaited = compared;
+        }
+        if (failure == null) {
+            awaited.complete(null);
+        } else {
+            awaited.completeExceptionally(failure);
         }
     }
 
@@ -243,6 +248,7 @@ final class SnapshotWriter {
             next = null;
             writing = thread;
         }
+        onCompared(reason);
         for (Attempt attempt : open) {
             if (attempt != null) {
                 Persistently.fail(attempt.future, reason);

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The application's state, of which every host has a copy. It must be empty when it is passed to {@link
- * Replicated.Builder#start}.
+ * Replicated.Builder#start}, unless it is a {@link PersistentStateMachine}.
  *
  * <p>{@link #apply}, {@link #snapshot}, {@link #restore} and the queries of {@link Replicated#read} run on one thread,
  * so the state needs no locks. The two leadership methods run on another thread.
@@ -23,7 +23,7 @@ public interface StateMachine<C, R> {
      * that says so.
      *
      * @param offset the command's offset in the log; increases, with gaps
-     * @param timeMs the submitter's time in epoch milliseconds, raised if necessary so that it never decreases
+     * @param timeMs the submitter's time in epoch milliseconds, corrected so that it neither decreases nor stops
      * @return the result for the submitter, or null
      */
     @Nullable
@@ -34,9 +34,24 @@ public interface StateMachine<C, R> {
 
     /**
      * Replaces the whole state, which need not be empty, with what a {@link Snapshot} wrote. The checksum has been
-     * verified. An exception stops this host.
+     * verified. After an exception it is called with the previous snapshot, and the host stops if there is none.
      */
     void restore(InputStream in) throws IOException;
+
+    /**
+     * Returns the highest version of the logic that this code has. Raise it whenever {@link #apply} would treat a
+     * command differently, and keep the earlier logic until {@link #onLogicVersion} selects the new one.
+     */
+    default int logicVersion() {
+        return 0;
+    }
+
+    /**
+     * Selects the logic for the following commands. The version is 0 until the first call. Called on the thread of
+     * {@link #apply}: at the offset of a {@link Replicated#upgrade}, and before a state of another version is loaded.
+     * It must not change the state, so migrate that with a command.
+     */
+    default void onLogicVersion(int version) {}
 
     /**
      * Starts the duties that only one host may run. May block while {@link Term#isActive()}, and may wait for commands

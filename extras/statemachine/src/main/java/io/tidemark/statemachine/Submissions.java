@@ -3,6 +3,7 @@ package io.tidemark.statemachine;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.OffsetCallback;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.statemachine.core.Outcome;
 import io.tidemark.statemachine.core.Records;
@@ -10,55 +11,69 @@ import io.tidemark.statemachine.core.Replica;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of this host that have no outcome yet. Callers send them under the lock, which keeps them in sequence
- * order. Futures complete outside it, and the client's thread never takes it.
+ * The commands of this host that have no outcome yet. Callers send them under the monitor, which keeps them in sequence
+ * order and, unlike a lock, is released after a stack overflow. Whoever removes a command completes its future, outside
+ * the monitor. The client's thread never takes it.
  */
 final class Submissions<R> {
     static final int PENDING_MAX = 16_384;
     static final int PENDING_BYTES_MAX = 8 << 20;
     static final int COMMAND_BYTES_MAX = 4 << 20;
 
+    /** The part of the size limit that one host may have pending. */
+    private static final int SIZE_LIMIT_PARTS = 64;
+
+    /** After this time without progress, the brokers are the reason and not the application. Covers several ticks. */
+    private static final long STALL_NS = 200_000_000;
+
+    private static final byte[] NO_COMMAND = new byte[0];
+
     private final HostContext host;
     private final TypedMachine<?, R> machine;
     private final String topic;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition removed = lock.newCondition();
-    private final Map<Long, Pending> bySequence = new LinkedHashMap<>();
-    private long nextSequence;
-    private long pendingBytes;
+    private final long timeoutNs;
+    private final Window window;
+    private final CallRing<Pending> ring = new CallRing<>(PENDING_MAX);
     private @Nullable TidemarkException rejection;
 
     /** Whether a command waits to be sent, so that later ones must wait too. */
     private volatile boolean backlog = true;
 
-    private volatile @Nullable Pending completing;
+    /** The removal of this command or a later one wakes the threads that wait. */
+    private volatile long wakeSequence = Long.MAX_VALUE;
+
+    private final AtomicReference<@Nullable Pending> completing = new AtomicReference<>();
 
     private final class Pending implements OffsetCallback {
         final CompletableFuture<R> future = host.newFuture();
-        final long deadlineNs = host.deadlineNs();
+        final long calledNs = System.nanoTime();
         final @Nullable RequestId id;
         final long term;
         final byte[] command;
-        /** Boxed in advance, so that a removal needs no memory. */
-        Long sequence = -1L;
 
+        /** The version of an upgrade, or 0 for a command. */
+        final int version;
+
+        long deadlineNs = calledNs + timeoutNs;
+        long sequence = -1;
         long floor = -1;
-        volatile boolean unsent = true;
+        volatile long storedEnd;
+        volatile boolean isSent;
         volatile boolean maybeStored;
         volatile @Nullable TidemarkException sendFailure;
 
-        Pending(@Nullable RequestId id, long term, byte[] command) {
+        Pending(@Nullable RequestId id, long term, byte[] command, int version) {
+            this.version = version;
             this.id = id;
             this.term = term;
             this.command = command;
@@ -66,16 +81,18 @@ final class Submissions<R> {
 
         @Override
         public void onOffset(String name, int partition, long offset, @Nullable TidemarkException failure) {
-            if (failure != null) {
+            if (failure == null) {
+                storedEnd = offset + 1;
+            } else {
                 maybeStored |= failure.outcomeUnknown();
                 sendFailure = failure;
-                unsent = true;
+                isSent = false;
                 backlog = true;
             }
         }
 
         boolean isOutcomeUnknown() {
-            return !unsent || maybeStored;
+            return isSent || maybeStored;
         }
 
         void fail(TidemarkException failure) {
@@ -88,6 +105,17 @@ final class Submissions<R> {
         this.host = host;
         this.machine = machine;
         this.topic = host.settings.commands().topic();
+        this.timeoutNs = host.settings.timeout().toNanos();
+        this.window = new Window(host.settings);
+    }
+
+    /** Does without the monitor, which a send can hold for long. */
+    int pending() {
+        return ring.toList().size();
+    }
+
+    CompletableFuture<R> upgrade(int version) {
+        return add(new Pending(null, Records.NO_TERM, NO_COMMAND, version));
     }
 
     CompletableFuture<R> submit(@Nullable RequestId id, long term, byte[] command) {
@@ -95,75 +123,118 @@ final class Submissions<R> {
             throw new IllegalArgumentException(
                     "the command is too large: bytes=" + command.length + ", max=" + COMMAND_BYTES_MAX);
         }
-        final Pending pending = new Pending(id, term, command);
-        lock.lock();
-        try {
-            final TidemarkException failure = awaitRoom(pending);
-            if (failure != null) {
-                return CompletableFuture.failedFuture(failure);
-            }
-            pending.sequence = nextSequence++;
-            try {
-                bySequence.put(pending.sequence, pending);
-            } catch (OutOfMemoryError e) {
-                bySequence.remove(pending.sequence);
-                throw e;
-            }
-            pendingBytes += command.length;
-            if (!backlog) {
-                send(pending);
-            }
-            return pending.future;
-        } finally {
-            lock.unlock();
+        return add(new Pending(id, term, command, 0));
+    }
+
+    private synchronized CompletableFuture<R> add(Pending pending) {
+        final TidemarkException failure = awaitRoom(pending);
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
         }
+        final long nowNs = pending.deadlineNs - timeoutNs;
+        final boolean sendsNow = !backlog;
+        pending.sequence = ring.nextSequence();
+        if (sendsNow) {
+            window.onSent(pending.sequence, (int) (pending.sequence - ring.firstSequence()) + 1, nowNs);
+        }
+        ring.add(pending, pending.command.length);
+        if (sendsNow) {
+            send(pending, nowNs);
+        }
+        return pending.future;
     }
 
     private @Nullable TidemarkException awaitRoom(Pending pending) {
-        while (rejection == null
-                && (bySequence.size() >= PENDING_MAX || pendingBytes + pending.command.length > PENDING_BYTES_MAX)) {
-            if (host.isHostThread.getAsBoolean() || !awaitRemoval(pending.deadlineNs)) {
-                return new BackPressureException("too many commands are pending: commands=" + bySequence.size()
-                        + ", bytes=" + pendingBytes + ", " + host.describe());
+        for (long nowNs = pending.calledNs; rejection == null; ) {
+            final int size = ring.size();
+            if (!isFull(size, pending) && !isAhead(size, nowNs)) {
+                break;
             }
+            if (!mayWait() || nowNs - pending.calledNs >= timeoutNs) {
+                return new BackPressureException("too many commands are pending: commands=" + size + ", bytes="
+                        + ring.bytes() + ", " + host.describe());
+            }
+            // Not for each command, or a caller would be woken to submit just one.
+            awaitRemoval(ring.firstSequence() + size / 8, STALL_NS / 4);
+            nowNs = System.nanoTime();
+            pending.deadlineNs = nowNs + timeoutNs;
         }
         return rejection;
     }
 
-    @SuppressWarnings("WaitNotInLoop") // The callers loop.
-    private boolean awaitRemoval(long deadlineNs) {
+    private boolean isFull(int size, Pending pending) {
+        final long bytesMax = Math.min(PENDING_BYTES_MAX, host.sizeLimit.bytes() / SIZE_LIMIT_PARTS);
+        return host.isLogFull || size >= PENDING_MAX || (size > 0 && ring.bytes() + pending.command.length > bytesMax);
+    }
+
+    /** Returns whether callers are faster than the application. An outage fills the ring without blocking them. */
+    private boolean isAhead(int size, long nowNs) {
+        if (size < window.size() || !host.ready || !mayWait()) {
+            return false;
+        }
+        final Pending oldest = ring.at(ring.firstSequence());
+        return oldest != null
+                && (machine.isBusy()
+                        || host.hasProgressed(STALL_NS, nowNs)
+                        || nowNs - (oldest.deadlineNs - timeoutNs) < STALL_NS);
+    }
+
+    private boolean mayWait() {
+        return !host.isHostThread.getAsBoolean() && !Thread.currentThread().isInterrupted();
+    }
+
+    /** Waits until a command or a later one is removed, but may return earlier. */
+    private void awaitRemoval(long sequence, long durationNs) {
+        wakeSequence = Math.min(wakeSequence, sequence);
         try {
-            return removed.awaitNanos(deadlineNs - System.nanoTime()) > 0;
+            if (ring.size() == 0 ? host.isLogFull : ring.firstSequence() <= sequence) {
+                TimeUnit.NANOSECONDS.timedWait(this, durationNs);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return false;
         }
     }
 
-    private void send(Pending pending) {
+    private void send(Pending pending, long nowNs) {
         try {
-            trySend(pending);
+            trySend(pending, nowNs);
         } catch (VirtualMachineError e) {
             // Nothing was sent, and the timer repeats it.
-            pending.unsent = true;
+            pending.isSent = false;
             backlog = true;
         }
     }
 
-    private void trySend(Pending pending) {
+    private void trySend(Pending pending, long nowNs) {
         if (pending.floor < 0) {
-            pending.floor = host.nextOffset;
+            pending.floor = host.nextOffset();
         }
-        final long confirmed = bySequence.keySet().iterator().next();
-        final byte[] record = pending.id == null
-                ? Records.command(host.id, pending.sequence, confirmed, pending.floor, pending.term, pending.command)
-                : Records.request(host.id, pending.sequence, pending.id, pending.command);
-        pending.unsent = false;
+        final byte[] record = encode(pending);
+        final long wallMs = System.currentTimeMillis();
+        final long timestampMs = host.clock.stamp(wallMs, nowNs);
+        pending.isSent = true;
         try {
-            host.producer.sendBuffer(topic, 0, null, ByteBuffer.wrap(record), pending);
+            if (timestampMs == wallMs) {
+                host.producer.sendBuffer(topic, 0, null, ByteBuffer.wrap(record), pending);
+            } else {
+                host.producer.send(
+                        new ProducerRecord(topic, 0, null, record).withTimestamp(timestampMs),
+                        (position, failure) ->
+                                pending.onOffset(topic, 0, position == null ? -1 : position.offset(), failure));
+            }
         } catch (TidemarkException e) {
             pending.onOffset(topic, 0, -1, e);
         }
+    }
+
+    private byte[] encode(Pending pending) {
+        if (pending.version > 0) {
+            return Records.upgrade(host.id, pending.sequence, pending.version);
+        }
+        final long confirmed = ring.firstSequence();
+        return pending.id == null
+                ? Records.command(host.id, pending.sequence, confirmed, pending.floor, pending.term, pending.command)
+                : Records.request(host.id, pending.sequence, pending.id, pending.command);
     }
 
     /** Sends the commands that waited for the host to catch up, and those whose send failed. */
@@ -175,54 +246,43 @@ final class Submissions<R> {
     }
 
     /** Returns the commands that the broker has rejected. */
-    private List<Pending> sendOrRemove() {
-        lock.lock();
-        try {
-            final List<Pending> rejected = new ArrayList<>(bySequence.size());
-            final Iterator<Pending> all = List.copyOf(bySequence.values()).iterator();
-            backlog = false;
-            while (all.hasNext()) {
-                final Pending pending = all.next();
-                if (pending.unsent) {
-                    final TidemarkException failure = pending.sendFailure;
-                    if (failure != null && !failure.retriable() && !failure.outcomeUnknown()) {
-                        remove(pending);
-                        rejected.add(pending);
-                    } else if (!backlog) {
-                        send(pending);
-                    }
+    private synchronized List<Pending> sendOrRemove() {
+        final List<Pending> all = ring.toList();
+        final List<Pending> rejected = new ArrayList<>(all.size());
+        backlog = false;
+        for (int i = 0; i < all.size(); i++) {
+            final Pending pending = all.get(i);
+            if (!pending.isSent) {
+                final TidemarkException failure = pending.sendFailure;
+                if (failure != null && !failure.retriable() && !failure.outcomeUnknown()) {
+                    removeInto(rejected, pending);
+                } else if (!backlog) {
+                    send(pending, System.nanoTime());
                 }
             }
-            return rejected;
-        } finally {
-            lock.unlock();
         }
+        return rejected;
     }
 
     void onOutcome(long sequence, Outcome outcome) {
-        final Pending pending;
-        lock.lock();
-        try {
-            pending = bySequence.get(sequence);
-            if (pending == null) {
-                return;
+        final Pending pending = ring.at(sequence);
+        if (pending == null || pending.sequence != sequence) {
+            return;
+        }
+        completing.setRelease(pending);
+        if (remove(pending)) {
+            if (outcome.status() == Outcome.Status.APPLIED) {
+                machine.complete(pending.future, outcome.result());
+            } else {
+                pending.future.completeExceptionally(failureOf(pending, outcome.status()));
             }
-            completing = pending;
-            remove(pending);
-        } finally {
-            lock.unlock();
         }
-        if (outcome.status() == Outcome.Status.APPLIED) {
-            machine.complete(pending.future, outcome.result());
-        } else {
-            pending.future.completeExceptionally(failureOf(pending, outcome.status()));
-        }
-        completing = null;
+        completing.setRelease(null);
     }
 
     /** Fails the command whose completion an error has interrupted. */
     void failCompleting(TidemarkException reason) {
-        final Pending pending = completing;
+        final Pending pending = completing.get();
         if (pending != null) {
             pending.fail(reason);
         }
@@ -239,8 +299,16 @@ final class Submissions<R> {
             case INVALID_ID ->
                 new TidemarkException(
                         ErrorCode.INVALID_REQUEST,
-                        "the request id belongs to another command or state machine" + where + "; use a new id",
+                        "the request id belongs to another state machine" + where + "; submit it there",
                         null);
+            case OTHER_BYTES ->
+                new TidemarkException(
+                        ErrorCode.INVALID_REQUEST,
+                        "a command with this request id was applied, but its bytes differ" + where
+                                + "; if this is a retry, it has taken effect and must not be submitted again;"
+                                + " to get its result, make the codec's encoding the same on all hosts",
+                        null,
+                        true);
             case EXPIRED, APPLIED ->
                 new TidemarkException(
                         ErrorCode.DUPLICATE_SEQUENCE,
@@ -254,24 +322,30 @@ final class Submissions<R> {
     /** Completes the commands that a restored snapshot covers, whose records this host will never read. */
     void onRestored(Replica replica) {
         final Map<Long, Outcome> covered = new LinkedHashMap<>();
-        lock.lock();
-        try {
-            for (Pending pending : bySequence.values()) {
-                final Outcome outcome = pending.id == null
-                        ? replica.outcome(pending.sequence, pending.floor)
-                        : replica.outcome(pending.id, pending.command);
+        synchronized (this) {
+            for (Pending pending : ring.toList()) {
+                final Outcome outcome = outcomeIn(replica, pending);
                 if (pending.floor >= 0 && outcome != null) {
                     covered.put(pending.sequence, outcome);
                 }
             }
-        } finally {
-            lock.unlock();
         }
         covered.forEach(this::onOutcome);
     }
 
+    private @Nullable Outcome outcomeIn(Replica replica, Pending pending) {
+        if (pending.version > 0) {
+            return replica.outcome(pending.version);
+        }
+        return pending.id == null
+                ? replica.outcome(pending.sequence, pending.floor)
+                : replica.outcome(pending.id, pending.command);
+    }
+
+    /** A stored command gets its outcome if the host continues to apply, so only a stall makes that unknown. */
     void expire(long nowNs) {
-        Persistently.forEach(this::timeOut, removeUntil(nowNs));
+        final long sparedFrom = host.hasProgressed(timeoutNs, nowNs) ? host.nextOffset() - 1 : Long.MAX_VALUE;
+        Persistently.forEach(this::timeOut, removeUntil(nowNs, Math.max(0, sparedFrom)));
     }
 
     private void timeOut(Pending pending) {
@@ -285,38 +359,51 @@ final class Submissions<R> {
 
     /** Rejects further commands, and lets the pending ones complete until the deadline. */
     void close(TidemarkException reason, long deadlineNs) {
-        lock.lock();
-        try {
+        synchronized (this) {
             rejection = reason;
-            removed.signalAll();
-            while (!bySequence.isEmpty() && awaitRemoval(deadlineNs)) {
-                // Each outcome signals.
+            notifyAll();
+            while (ring.size() > 0
+                    && deadlineNs - System.nanoTime() > 0
+                    && !Thread.currentThread().isInterrupted()) {
+                awaitRemoval(ring.firstSequence(), deadlineNs - System.nanoTime());
             }
-        } finally {
-            lock.unlock();
         }
-        Persistently.forEach(pending -> pending.fail(reason), removeUntil(host.deadlineNs()));
+        Persistently.forEach(pending -> pending.fail(reason), removeUntil(host.deadlineNs(), Long.MAX_VALUE));
     }
 
-    /** Deadlines increase with the sequence, except by the time that a caller waited for room. */
-    private List<Pending> removeUntil(long deadlineNs) {
-        lock.lock();
-        try {
-            final List<Pending> due = bySequence.values().stream()
-                    .takeWhile(pending -> pending.deadlineNs - deadlineNs <= 0)
-                    .toList();
-            for (int i = 0; i < due.size(); i++) {
-                remove(due.get(i));
+    /** Deadlines increase with the sequence, except by the time that a caller waited for the monitor. */
+    private synchronized List<Pending> removeUntil(long deadlineNs, long sparedOffset) {
+        final Pending oldest = ring.size() == 0 ? null : ring.at(ring.firstSequence());
+        if (oldest != null && oldest.deadlineNs - deadlineNs > 0) {
+            return List.of();
+        }
+        final List<Pending> all = ring.toList();
+        final List<Pending> due = new ArrayList<>(all.size());
+        for (int i = 0; i < all.size(); i++) {
+            if (all.get(i).deadlineNs - deadlineNs <= 0 && all.get(i).storedEnd <= sparedOffset) {
+                removeInto(due, all.get(i));
             }
-            return due;
-        } finally {
-            lock.unlock();
+        }
+        return due;
+    }
+
+    private void removeInto(List<Pending> removed, Pending pending) {
+        if (remove(pending)) {
+            removed.add(pending);
         }
     }
 
-    private void remove(Pending pending) {
-        bySequence.remove(pending.sequence);
-        pendingBytes -= pending.command.length;
-        removed.signalAll();
+    private boolean remove(Pending pending) {
+        if (!ring.remove(pending.sequence, pending)) {
+            return false;
+        }
+        window.onRemoved(pending.sequence);
+        if (pending.sequence >= wakeSequence) {
+            synchronized (this) {
+                wakeSequence = Long.MAX_VALUE;
+                notifyAll();
+            }
+        }
+        return true;
     }
 }

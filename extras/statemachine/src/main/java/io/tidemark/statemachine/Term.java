@@ -23,4 +23,12 @@ public interface Term<C, R> {
      * future then fails with the reason {@code FENCED_LEADER_EPOCH}.
      */
     CompletableFuture<R> submit(C command);
+
+    /**
+     * Ends this term, unless it has ended. Another host takes over once {@link StateMachine#onLeadershipLost} has
+     * returned. If none does within the leader timeout, this host leads again.
+     */
+    default void resign() {
+        throw new UnsupportedOperationException("only the terms of a host can resign");
+    }
 }

@@ -22,6 +22,10 @@ final class Topics {
     /** Trimming frees whole segments. */
     private static final int SEGMENT_BYTES = 32 << 20;
 
+    /** Holds the host's own records, and the smallest chunk of a snapshot. */
+    private static final int RECORD_BYTES_MIN = 256;
+
+    private static final String RECORD_BYTES = "max.message.bytes";
     private static final String CLEANUP_POLICY = "cleanup.policy";
     private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
     private static final String RECOVERY_QUORUM = "recovery.quorum";
@@ -33,7 +37,6 @@ final class Topics {
      * Returns the description of a topic, which is created if necessary.
      *
      * @throws TidemarkException a retriable one while there are too few brokers
-     * @throws IllegalStateException if the topic's settings are unsafe
      */
     static TopicDescription ensure(Admin admin, String name, Settings settings) {
         // Describing a missing topic would wait for it to appear.
@@ -47,9 +50,7 @@ final class Topics {
                 create(admin, name, settings, false);
             }
         }
-        final TopicDescription topic = admin.describeTopic(name);
-        check(topic, settings);
-        return topic;
+        return admin.describeTopic(name);
     }
 
     /** Returns whether a fsynced topic has no recovery quorum, as when an earlier release created it. */
@@ -125,7 +126,8 @@ final class Topics {
         }
     }
 
-    private static void check(TopicDescription topic, Settings settings) {
+    /** Throws an {@link IllegalStateException} if the topic's settings are unsafe or impossible. */
+    static void check(TopicDescription topic, Settings settings) {
         if (topic.partitions().isEmpty()) {
             throw new TidemarkException(
                     ErrorCode.UNKNOWN_TOPIC, "the topic has no partition yet: topic=" + topic.name(), null);
@@ -138,6 +140,12 @@ final class Topics {
         }
         if (!policy.equals("none")) {
             problems.add(CLEANUP_POLICY + "=" + policy + ", required: none");
+        }
+        final String recordBytes = topic.settings().get(RECORD_BYTES);
+        if (recordBytes != null
+                && recordBytes.matches("\\d{1,3}")
+                && Integer.parseInt(recordBytes) < RECORD_BYTES_MIN) {
+            problems.add(RECORD_BYTES + "=" + recordBytes + ", required: " + RECORD_BYTES_MIN + " or more");
         }
         if (Boolean.parseBoolean(topic.settings().get(UNCLEAN_ELECTION))) {
             problems.add(UNCLEAN_ELECTION + "=true, required: false");

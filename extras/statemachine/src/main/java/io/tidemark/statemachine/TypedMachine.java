@@ -5,16 +5,19 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** Presents the application's machine, with its codecs, as a machine of bytes. */
-final class TypedMachine<C, R> implements StateMachine<byte[], byte[]> {
+final class TypedMachine<C, R> implements PersistentStateMachine<byte[], byte[]> {
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
     private final Codec<R> results;
 
+    private final AtomicBoolean busy = new AtomicBoolean();
+
     // Apply thread only.
-    private boolean busy;
+    private long changes;
 
     TypedMachine(StateMachine<C, R> machine, Codec<C> commands, Codec<R> results) {
         this.machine = Objects.requireNonNull(machine, "machine");
@@ -22,9 +25,53 @@ final class TypedMachine<C, R> implements StateMachine<byte[], byte[]> {
         this.results = Objects.requireNonNull(results, "results");
     }
 
-    /** Returns whether the apply thread, which alone may ask, is inside one of the machine's methods. */
+    /** Returns whether the apply thread is inside one of the machine's methods. */
     boolean isBusy() {
-        return busy;
+        return busy.getOpaque();
+    }
+
+    boolean isPersistent() {
+        return machine instanceof PersistentStateMachine;
+    }
+
+    /** Returns the number of commands and restores so far. */
+    long changes() {
+        return changes;
+    }
+
+    @Override
+    public byte @Nullable [] open() throws IOException {
+        busy.setOpaque(true);
+        try {
+            return machine instanceof PersistentStateMachine<C, R> persistent ? persistent.open() : null;
+        } finally {
+            busy.setOpaque(false);
+        }
+    }
+
+    @Override
+    public void checkpoint(byte[] token) throws IOException {
+        busy.setOpaque(true);
+        try {
+            ((PersistentStateMachine<C, R>) machine).checkpoint(token);
+        } finally {
+            busy.setOpaque(false);
+        }
+    }
+
+    @Override
+    public int logicVersion() {
+        return machine.logicVersion();
+    }
+
+    @Override
+    public void onLogicVersion(int version) {
+        busy.setOpaque(true);
+        try {
+            machine.onLogicVersion(version);
+        } finally {
+            busy.setOpaque(false);
+        }
     }
 
     /** Also decodes the command, because one that cannot be decoded would stop every host. */
@@ -53,34 +100,36 @@ final class TypedMachine<C, R> implements StateMachine<byte[], byte[]> {
 
     @Override
     public byte @Nullable [] apply(long offset, long timeMs, byte[] command) {
-        busy = true;
+        changes++;
+        busy.setOpaque(true);
         try {
             final R result = machine.apply(offset, timeMs, commands.decode(command));
             return result == null ? null : results.encode(result);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {
-            busy = false;
+            busy.setOpaque(false);
         }
     }
 
     @Override
     public Snapshot snapshot() {
-        busy = true;
+        busy.setOpaque(true);
         try {
             return machine.snapshot();
         } finally {
-            busy = false;
+            busy.setOpaque(false);
         }
     }
 
     @Override
     public void restore(InputStream in) throws IOException {
-        busy = true;
+        changes++;
+        busy.setOpaque(true);
         try {
             machine.restore(in);
         } finally {
-            busy = false;
+            busy.setOpaque(false);
         }
     }
 }

@@ -16,7 +16,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("io\\.tidemark\\.(?!statemachine\\.|log\\.thread\\.|"
-                        + "(client|broker|log)\\.[A-Z]|wire\\.ErrorCode).*")
+                        + "(client|broker|log|metrics)\\.[A-Z]|wire\\.ErrorCode).*")
                 .check(MAIN);
     }
 

@@ -20,6 +20,10 @@ class Counter implements StateMachine<Long, Long> {
         return builder.start(this, LONGS, LONGS);
     }
 
+    void set(long value) {
+        sum = value;
+    }
+
     long sum() {
         return sum;
     }

@@ -125,9 +125,9 @@ class ReplicatedTest {
         final Counter fresh = new Counter();
         final var second = start(fresh, on(2));
         assertEquals(5, second.submit(RequestId.parse(id.toString()), 5L).join());
-        assertEquals(
-                ErrorCode.INVALID_REQUEST,
-                failure(TidemarkException.class, second.submit(id, 7L)).reason());
+        final TidemarkException otherBytes = failure(TidemarkException.class, second.submit(id, 7L));
+        assertEquals(ErrorCode.INVALID_REQUEST, otherBytes.reason());
+        assertTrue(otherBytes.outcomeUnknown() && otherBytes.getMessage().contains("was applied"));
         assertEquals(6, second.read(fresh::sum).join());
         assertEquals(0, fresh.applied.get());
         assertThrows(IllegalArgumentException.class, () -> RequestId.parse("order-17"));

@@ -10,12 +10,31 @@ import java.nio.ByteBuffer;
 /** The simulated application. Every command is a numbered increment that returns the new value. */
 final class MachineCounter implements StateMachine<byte[], byte[]> {
     private final MachineRules rules;
+    private final int supportedVersion;
+
+    /** Whether the logic differs from that of other hosts without an upgrade. */
+    boolean deviates;
+
+    boolean breaksSnapshot;
+
+    private int version;
     private long value;
     /** Depends on the order and the arguments of all commands. */
     private long digest;
 
-    MachineCounter(MachineRules rules) {
+    MachineCounter(MachineRules rules, int supportedVersion) {
         this.rules = rules;
+        this.supportedVersion = supportedVersion;
+    }
+
+    @Override
+    public int logicVersion() {
+        return supportedVersion;
+    }
+
+    @Override
+    public void onLogicVersion(int selected) {
+        version = selected;
     }
 
     static byte[] command(MachineRules.Increment increment) {
@@ -33,10 +52,14 @@ final class MachineCounter implements StateMachine<byte[], byte[]> {
     @Override
     public byte[] apply(long offset, long timeMs, byte[] command) {
         int number = ByteBuffer.wrap(command).getInt();
+        int logic = deviates ? -1 : version;
         value++;
-        digest = ((digest * 31 + offset) * 31 + timeMs) * 31 + number;
-        rules.onApplied(number, offset, value);
-        return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
+        digest = (((digest * 31 + offset) * 31 + timeMs) * 31 + number) * 31 + logic;
+        rules.onApplied(number, offset, timeMs, value);
+        return ByteBuffer.allocate(Long.BYTES + 1)
+                .putLong(value)
+                .put((byte) logic)
+                .array();
     }
 
     @Override
@@ -45,7 +68,8 @@ final class MachineCounter implements StateMachine<byte[], byte[]> {
                 .putLong(value)
                 .putLong(digest)
                 .array();
-        return out -> out.write(bytes);
+        int length = breaksSnapshot ? Long.BYTES : bytes.length;
+        return out -> out.write(bytes, 0, length);
     }
 
     @Override

@@ -9,24 +9,30 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.sim.MachineRules.Increment;
+import io.tidemark.sim.MachineSnapshots.Defect;
 import io.tidemark.statemachine.RequestId;
 import io.tidemark.statemachine.core.Election;
 import io.tidemark.statemachine.core.Hold;
+import io.tidemark.statemachine.core.HostClock;
 import io.tidemark.statemachine.core.Lease;
 import io.tidemark.statemachine.core.Limits;
 import io.tidemark.statemachine.core.Outcome;
 import io.tidemark.statemachine.core.Records;
 import io.tidemark.statemachine.core.Replica;
+import io.tidemark.statemachine.core.SnapshotSchedule;
 import io.tidemark.statemachine.core.SnapshotTask;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -49,16 +55,27 @@ final class MachineHost extends SimProcess implements Replica.Events {
     /** Shorter than many faults, so that the log gets copies of commands. */
     private static final long RESEND_NS = Scenario.SECOND_NS / 2;
 
+    private static final long LAG_MAX_NS = 30 * Scenario.SECOND_NS;
+
+    final MachineCounter counter;
+
+    /** How many records the application applies in a step. */
+    int recordsPerStep = Integer.MAX_VALUE;
+
+    boolean failsSnapshots;
+
     private final long id;
     private final MachineWorkload workload;
     private final MachineRules rules;
     private final SteppedClient client;
     private final Producer producer;
     private final Consumer consumer;
-    private final MachineCounter counter;
     private final Replica replica;
     private final Election election;
     private final Hold hold;
+    private final HostClock clock;
+    private final SnapshotSchedule schedule;
+    private final Deque<ConsumedRecord> fetched = new ArrayDeque<>();
     private final MachineSnapshots snapshots;
     private final NavigableMap<Long, Submission> submissions = new TreeMap<>();
     private final List<Read> reads = new ArrayList<>();
@@ -70,6 +87,12 @@ final class MachineHost extends SimProcess implements Replica.Events {
     private long term = Records.NO_TERM;
     private long lastTerm = Records.NO_TERM;
     private long nextSnapshotRequestNs;
+    private long blockedUntilNs;
+    private long seenTimeMs;
+    private long seenTimeNs;
+
+    /** The timestamp of the record that is being applied, or -1 during a restore. */
+    private long timestampMs = -1;
 
     private record Submission(Increment increment, @Nullable RequestId request, long floor) {}
 
@@ -88,10 +111,12 @@ final class MachineHost extends SimProcess implements Replica.Events {
                 .deliveryTimeout(Duration.ofMillis(world.parameters().deliveryMs()))
                 .build());
         consumer = client.consumer(ConsumerConfig.builder().build());
-        counter = new MachineCounter(rules);
+        counter = new MachineCounter(rules, workload.deployedVersion);
         replica = new Replica(counter, id, LIMITS, this);
         election = new Election(id, LEASE_NS, nowNs());
         hold = new Hold(id, nowNs());
+        clock = new HostClock(nowNs());
+        schedule = new SnapshotSchedule(id, nowNs());
         snapshots = new MachineSnapshots(this, workload, client);
         run(STEP_NS, this::step);
     }
@@ -118,8 +143,28 @@ final class MachineHost extends SimProcess implements Replica.Events {
         return replica.nextOffset();
     }
 
+    int version() {
+        return replica.version();
+    }
+
+    boolean hasDiverged() {
+        return replica.results().divergedBelow() >= 0;
+    }
+
+    /** Stops only the application, like a long command. */
+    void block(long forNs) {
+        blockedUntilNs = world.scheduler().nowNs() + forNs;
+    }
+
+    void upgrade() {
+        append(Records.upgrade(id, nextSequence++, counter.logicVersion()));
+    }
+
     /** Submits a command until it has an outcome: with a request id, or else in the host's session. */
     void submit(Increment increment, @Nullable RequestId request) {
+        if (request == null && seenTimeMs > 0) {
+            increment.timeMinMs = seenTimeMs + (nowNs() - seenTimeNs) / 2_000_000 - 1;
+        }
         submissions.put(nextSequence, new Submission(increment, request, replica.nextOffset()));
         send(nextSequence++);
     }
@@ -130,16 +175,13 @@ final class MachineHost extends SimProcess implements Replica.Events {
             return;
         }
         byte[] command = MachineCounter.command(submission.increment);
+        byte[] record = submission.request == null
+                ? Records.command(
+                        id, sequence, submissions.firstKey(), submission.floor, submission.increment.term, command)
+                : Records.request(id, sequence, submission.request, command);
         append(
-                submission.request == null
-                        ? Records.command(
-                                id,
-                                sequence,
-                                submissions.firstKey(),
-                                submission.floor,
-                                submission.increment.term,
-                                command)
-                        : Records.request(id, sequence, submission.request, command));
+                new ProducerRecord(COMMANDS.topic(), 0, null, record).withTimestamp(clock.stamp(wallMs(), nowNs())),
+                offset -> {});
         // Back off with the backlog, so that the copies do not overload a slow cluster.
         run(RESEND_NS * submissions.size(), () -> send(sequence));
     }
@@ -165,13 +207,12 @@ final class MachineHost extends SimProcess implements Replica.Events {
 
     /** Reports the record's offset, or -1 if the send failed. */
     void append(TopicPartition partition, byte[] record, LongConsumer outcome) {
+        append(new ProducerRecord(partition.topic(), 0, null, record), outcome);
+    }
+
+    private void append(ProducerRecord record, LongConsumer outcome) {
         try {
-            producer.send(
-                    partition.topic(),
-                    0,
-                    null,
-                    record,
-                    (position, failure) -> outcome.accept(position == null ? -1 : position.offset()));
+            producer.send(record, (position, failure) -> outcome.accept(position == null ? -1 : position.offset()));
         } catch (TidemarkException rejected) {
             outcome.accept(-1);
         }
@@ -187,8 +228,17 @@ final class MachineHost extends SimProcess implements Replica.Events {
         if (readyOffset == null || readyOffset.isCompletedExceptionally()) {
             readyOffset = barrier(COMMANDS);
         }
+        if (world.scheduler().nowNs() >= blockedUntilNs) {
+            runOrStop(this::advance);
+        }
+        runOrStop(() -> snapshots.write(replica.results()));
+        append(hold.poll(nowNs()));
+        lead();
+    }
+
+    private void runOrStop(Runnable work) {
         try {
-            advance();
+            work.run();
         } catch (TidemarkException failure) {
             if (!failure.retriable() && failure.reason() != ErrorCode.CORRUPT_BATCH) {
                 stop(failure);
@@ -196,9 +246,6 @@ final class MachineHost extends SimProcess implements Replica.Events {
         } catch (IllegalStateException failure) {
             stop(failure);
         }
-        snapshots.write();
-        append(hold.poll(nowNs()));
-        lead();
     }
 
     private void stop(RuntimeException cause) {
@@ -208,14 +255,20 @@ final class MachineHost extends SimProcess implements Replica.Events {
 
     private void advance() {
         if (isLoading) {
+            timestampMs = -1;
             if (snapshots.load(replica, logStart)) {
                 onLoaded();
             }
             return;
         }
         try {
-            for (ConsumedRecord record : consumer.poll(Duration.ZERO)) {
-                replica.apply(record.offset(), record.timestamp(), record.value());
+            if (fetched.isEmpty()) {
+                fetched.addAll(consumer.poll(Duration.ZERO));
+            }
+            for (int left = recordsPerStep; left > 0 && !fetched.isEmpty(); left--) {
+                ConsumedRecord record = fetched.remove();
+                timestampMs = record.timestamp();
+                replica.apply(record.offset(), timestampMs, record.value());
                 checkState();
             }
         } catch (OffsetOutOfRangeException trimmed) {
@@ -225,6 +278,7 @@ final class MachineHost extends SimProcess implements Replica.Events {
             hold.onFellBehind(nowNs());
             logStart = trimmed.logStartOffset();
             isLoading = true;
+            snapshots.abandon();
         }
         for (Read read : List.copyOf(reads)) {
             if (hasApplied(read.barrier)) {
@@ -234,6 +288,27 @@ final class MachineHost extends SimProcess implements Replica.Events {
         }
         reads.replaceAll(
                 read -> read.barrier.isCompletedExceptionally() ? new Read(barrier(COMMANDS), read.result) : read);
+        if (isReady() && !isLoading) {
+            append(replica.results().poll(nowNs(), snapshots.isComparing()));
+            requestSnapshotIfDue();
+        }
+    }
+
+    private void requestSnapshotIfDue() {
+        boolean isDue = replica.snapshots().isDue(workload.snapshotEvery, Long.MAX_VALUE);
+        boolean isPostponed = hasDiverged()
+                || snapshots.isWriting()
+                || hold.postponesSnapshots(nowNs())
+                || world.scheduler().nowNs() < nextSnapshotRequestNs;
+        if (workload.snapshotEvery != MachineWorkload.ON_REQUEST
+                && schedule.poll(replica, isDue, isPostponed, nowNs())) {
+            requestSnapshot();
+        }
+    }
+
+    void onSnapshotEnded(boolean isComplete) {
+        hold.onWriting(false, nowNs());
+        schedule.onEnded(isComplete, nowNs());
     }
 
     private boolean hasApplied(CompletableFuture<Long> barrier) {
@@ -257,6 +332,17 @@ final class MachineHost extends SimProcess implements Replica.Events {
     }
 
     private void checkState() {
+        clock.onTime(replica.timeMs(), nowNs());
+        if (replica.timeMs() != seenTimeMs) {
+            seenTimeMs = replica.timeMs();
+            seenTimeNs = nowNs();
+        }
+        if (counter.deviates) {
+            return;
+        }
+        if (hasDiverged()) {
+            workload.report(new SimViolation("S-08", name + " has the right results, but reports a divergence"));
+        }
         long hash = counter.hash() * 31 + Arrays.hashCode(replica.state());
         rules.onState(name, replica.nextOffset(), hash);
         world.trace().mix(hash);
@@ -272,17 +358,21 @@ final class MachineHost extends SimProcess implements Replica.Events {
             rules.onTerm(active, () -> isLeader() && term == active);
         }
         term = active;
-        append(election.poll(nowNs(), isReady()));
-        if (replica.holdsLease()
-                && !hold.postponesSnapshots(nowNs())
-                && replica.isSnapshotDue(workload.snapshotEvery)
-                && !snapshots.isWriting()
-                && world.scheduler().nowNs() >= nextSnapshotRequestNs) {
-            requestSnapshot();
+        byte[] record = election.poll(nowNs(), isReady());
+        if (record != null) {
+            append(COMMANDS, record, offset -> {
+                if (offset >= 0) {
+                    election.onStored(record, LAG_MAX_NS, nowNs());
+                }
+            });
         }
     }
 
-    private long nowNs() {
+    private long wallMs() {
+        return world.epochClock(machine).time();
+    }
+
+    long nowNs() {
         return machine.clockNs(world.scheduler().nowNs());
     }
 
@@ -303,7 +393,7 @@ final class MachineHost extends SimProcess implements Replica.Events {
                 rules.onRejected(submission.increment);
             }
             case EXPIRED -> workload.reached("result of a command evicted");
-            case INVALID_ID ->
+            case INVALID_ID, OTHER_BYTES ->
                 workload.report(new SimViolation("S-02", "a valid request id was rejected: " + submission));
         }
     }
@@ -312,13 +402,28 @@ final class MachineHost extends SimProcess implements Replica.Events {
     public void onLease(Lease lease) {
         rules.onTermsEnded(lease.host() == 0 ? lease.offset() : lease.term());
         election.observe(lease, nowNs());
+        if (lease.host() == 0 || lease.host() == id) {
+            clock.onNoOtherLeader(wallMs(), nowNs());
+        } else {
+            clock.onOtherLeader(timestampMs, timestampMs >= 0 && isReady(), nowNs());
+        }
     }
 
     @Override
     public void onSnapshotRequest(long snapshot, Supplier<SnapshotTask> capture) {
-        if (!snapshots.isWriting()) {
-            snapshots.startWriting(capture.get(), workload.nextDefect());
+        if (snapshots.isWriting()) {
+            return;
         }
+        if (failsSnapshots) {
+            onSnapshotEnded(false);
+            return;
+        }
+        Defect defect = workload.nextDefect();
+        // Without an earlier snapshot, a host would stop.
+        counter.breaksSnapshot =
+                defect == Defect.UNREADABLE && replica.snapshots().lastOffset() >= 0;
+        snapshots.startWriting(capture.get(), defect);
+        hold.onWriting(true, nowNs());
     }
 
     @Override

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** Checks what the hosts of a replicated counter apply, and what their callers see (S-01 to S-05). */
+/** Checks what the hosts of a replicated counter apply, and what their callers see (S-01 to S-05, S-09). */
 final class MachineRules {
     private static final long NONE = -1;
 
@@ -36,6 +36,9 @@ final class MachineRules {
     static final class Increment {
         final int number;
         final long term;
+        /** The lowest time that the command may get. */
+        long timeMinMs;
+
         private final long start;
         private long offset = NONE;
         private long result = NONE;
@@ -78,8 +81,9 @@ final class MachineRules {
         return increment;
     }
 
-    void onApplied(int number, long offset, long result) {
+    void onApplied(int number, long offset, long timeMs, long result) {
         Increment increment = increments.get(number);
+        require("S-09", timeMs >= increment.timeMinMs, "the time has stopped at " + timeMs, increment);
         if (!increment.isApplied()) {
             increment.offset = offset;
             increment.result = result;

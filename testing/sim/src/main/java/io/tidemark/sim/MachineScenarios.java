@@ -8,7 +8,7 @@ import io.tidemark.sim.MachineRules.Increment;
 import io.tidemark.sim.MachineSnapshots.Defect;
 import io.tidemark.statemachine.core.Records;
 
-/** Hosts of a state machine that restore snapshots or outlive their terms. */
+/** Hosts of a state machine that restore snapshots, outlive their terms, or have faulty applications and clocks. */
 final class MachineScenarios {
     void shouldGiveARepeatedRequestItsFirstResultAfterARestore(Scenario scenario) {
         MachineWorkload counter = start(scenario);
@@ -43,9 +43,98 @@ final class MachineScenarios {
         assertTrue(late.isRejected());
     }
 
+    void shouldKeepALeaderWhoseApplicationIsSlow(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        MachineHost leader = counter.awaitLeader();
+        long term = leader.lastTerm();
+        leader.block(10 * SECOND_NS);
+        scenario.runFor(15 * SECOND_NS);
+        Scenario.demand("S-10", leader.isLeader() && leader.lastTerm() == term, "the slow leader keeps its term");
+        counter.finish();
+    }
+
+    void shouldWriteASlowSnapshotOnce(Scenario scenario) {
+        MachineWorkload counter = new MachineWorkload(scenario.cluster, 1);
+        MachineHost leader = counter.awaitLeader();
+        counter.defects.add(Defect.SLOW);
+        leader.submit(counter.rules.start(Records.NO_TERM), null);
+        scenario.runFor(30 * SECOND_NS);
+        Scenario.demand("S-10", counter.snapshots == 1, "one snapshot is written");
+        counter.finish();
+    }
+
+    void shouldTrimAlthoughTheLeadersSnapshotsFail(Scenario scenario) {
+        MachineWorkload counter = new MachineWorkload(scenario.cluster, 1);
+        MachineHost leader = counter.awaitLeader();
+        leader.failsSnapshots = true;
+        for (int i = 0; i < 30; i++) {
+            leader.submit(counter.rules.start(Records.NO_TERM), null);
+            scenario.runFor(SECOND_NS);
+        }
+        Scenario.demand("S-10", scenario.hasReached("state machine topics trimmed"), "other hosts trim the log");
+        counter.finish();
+    }
+
+    void shouldRestoreThePreviousSnapshotIfTheNewestIsUnreadable(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        snapshot(scenario, counter, Defect.NONE);
+        snapshot(scenario, counter, Defect.UNREADABLE);
+        counter.finish();
+        assertTrue(scenario.hasReached("unreadable snapshot skipped"));
+    }
+
+    void shouldWriteNoSnapshotOfADivergedState(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        MachineHost deviant = counter.host(1);
+        deviant.counter.deviates = true;
+        counter.host(0).submit(counter.rules.start(Records.NO_TERM), null);
+        scenario.runFor(SECOND_NS / 2);
+        deviant.requestSnapshot();
+        scenario.runFor(5 * SECOND_NS);
+        counter.replace(deviant);
+        counter.finish();
+        assertTrue(deviant.hasDiverged());
+    }
+
+    void shouldKeepTheVersionOfARollingUpgrade(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        counter.deployedVersion = 1;
+        for (int i = 0; i < 3; i++) {
+            MachineHost upgraded = counter.replace(counter.host(i));
+            counter.await("the new host", upgraded::isIdle);
+            snapshot(scenario, counter, Defect.NONE);
+        }
+        counter.host(0).upgrade();
+        snapshot(scenario, counter, Defect.NONE);
+        counter.finish();
+        assertTrue(counter.host(0).version() == 1);
+    }
+
+    void shouldAdvanceTheTimeAfterAClockWasAhead(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        MachineHost leader = counter.awaitLeader();
+        long yearMs = 365 * 86_400_000L;
+        leader.machine.wallClockOffsetMs += yearMs;
+        leader.submit(counter.rules.start(Records.NO_TERM), null);
+        counter.await("the result", leader::isIdle);
+        leader.machine.wallClockOffsetMs -= yearMs;
+        scenario.runFor(5 * SECOND_NS);
+        counter.host(1).submit(counter.rules.start(Records.NO_TERM), null);
+        counter.finish();
+    }
+
+    void shouldKeepTheFirstSnapshotOfARecreatedTopic(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        snapshot(scenario, counter, Defect.NONE);
+        snapshot(scenario, counter, Defect.NONE);
+        counter.recreateSnapshots();
+        snapshot(scenario, counter, Defect.NONE);
+        counter.finish();
+    }
+
     /** Starts hosts that write snapshots only on request. */
     static MachineWorkload start(Scenario scenario) {
-        MachineWorkload counter = new MachineWorkload(scenario.cluster, Long.MAX_VALUE);
+        MachineWorkload counter = new MachineWorkload(scenario.cluster, MachineWorkload.ON_REQUEST);
         counter.awaitLeader();
         return counter;
     }

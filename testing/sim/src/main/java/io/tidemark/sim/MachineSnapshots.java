@@ -9,6 +9,7 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.statemachine.core.Replica;
+import io.tidemark.statemachine.core.Results;
 import io.tidemark.statemachine.core.SnapshotScan;
 import io.tidemark.statemachine.core.SnapshotTask;
 import io.tidemark.statemachine.core.StoredSnapshot;
@@ -32,31 +33,81 @@ final class MachineSnapshots {
     enum Defect {
         NONE,
         LOST_MANIFEST,
-        FLIPPED_BIT
+        FLIPPED_BIT,
+        /** The application writes bytes that it cannot restore. */
+        UNREADABLE,
+        /** Writing takes longer than a lease and than other hosts wait for a writer. */
+        SLOW
     }
 
     private final MachineHost host;
     private final MachineWorkload workload;
     private final SteppedClient client;
-    private final Consumer consumer;
+    private final Scan loading;
+    private final Scan readBack;
 
     private final Deque<byte[]> unsent = new ArrayDeque<>();
     private @Nullable SnapshotTask writing;
+    private boolean isCompared;
+    private long notBeforeNs;
     private int inFlight;
-
-    private final NavigableMap<Long, byte[]> scanned = new TreeMap<>();
-    private @Nullable CompletableFuture<Long> scanEnd;
     private long failedAtLogStart = -1;
+
+    /** Repeated passes over the topic. */
+    private final class Scan {
+        final NavigableMap<Long, byte[]> records = new TreeMap<>();
+        private final Consumer consumer =
+                client.consumer(ConsumerConfig.builder().build());
+        private @Nullable CompletableFuture<Long> end;
+
+        /** Continues a pass, and returns its result at the end. */
+        @Nullable
+        SnapshotScan advance() {
+            if (end == null || end.isCompletedExceptionally()) {
+                consumer.assign(List.of(SNAPSHOTS));
+                start(0);
+                return null;
+            }
+            try {
+                for (ConsumedRecord record : consumer.poll(Duration.ZERO)) {
+                    records.put(record.offset(), Objects.requireNonNull(record.value()));
+                }
+            } catch (OffsetOutOfRangeException trimmed) {
+                start(trimmed.logStartOffset());
+                return null;
+            }
+            if (!end.isDone() || consumer.position(SNAPSHOTS) < end.join()) {
+                return null;
+            }
+            end = null;
+            consumer.assign(List.of());
+            SnapshotScan scan = new SnapshotScan();
+            records.forEach(scan::accept);
+            return scan;
+        }
+
+        private void start(long offset) {
+            records.clear();
+            consumer.seek(SNAPSHOTS, offset);
+            end = host.barrier(SNAPSHOTS);
+        }
+    }
 
     MachineSnapshots(MachineHost host, MachineWorkload workload, SteppedClient client) {
         this.host = host;
         this.workload = workload;
         this.client = client;
-        consumer = client.consumer(ConsumerConfig.builder().build());
+        loading = new Scan();
+        readBack = new Scan();
     }
 
     boolean isWriting() {
         return writing != null;
+    }
+
+    /** Returns whether a snapshot waits for the comparison of its results. */
+    boolean isComparing() {
+        return writing != null && !isCompared;
     }
 
     void startWriting(SnapshotTask task, Defect defect) {
@@ -74,95 +125,90 @@ final class MachineSnapshots {
             unsent.add(manifest);
         }
         writing = task;
+        isCompared = false;
+        notBeforeNs = host.nowNs() + (defect == Defect.SLOW ? 12 * Scenario.SECOND_NS : 0);
     }
 
-    /** Sends one record, or ends the snapshot once every send has an outcome. */
-    void write() {
+    /** Gives up a snapshot whose results can no longer be compared. */
+    void abandon() {
+        if (isComparing()) {
+            end(false);
+        }
+    }
+
+    private void end(boolean isComplete) {
+        unsent.clear();
+        writing = null;
+        host.onSnapshotEnded(isComplete);
+    }
+
+    /** Sends one record, or reads the snapshot back once every send has an outcome. */
+    void write(Results results) {
         SnapshotTask task = writing;
         if (task == null) {
             return;
         }
-        if (!unsent.isEmpty()) {
+        if (!isCompared) {
+            if (results.divergedBelow() >= 0) {
+                end(false);
+            }
+            isCompared = results.isComparedBelow(task.offset());
+        } else if (host.nowNs() - notBeforeNs < 0) {
+            return;
+        } else if (!unsent.isEmpty()) {
             inFlight++;
-            host.append(SNAPSHOTS, unsent.remove(), offset -> {
-                inFlight--;
-                if (offset >= 0) {
-                    task.onAcknowledged(offset);
-                }
-            });
+            host.append(SNAPSHOTS, unsent.remove(), offset -> inFlight--);
         } else if (inFlight == 0) {
-            writing = null;
-            SnapshotTask.Trim trim = task.trim();
-            if (trim == null) {
-                workload.reached("snapshot left incomplete");
-            } else {
-                host.append(COMMANDS, task.doneRecord(), offset -> {
-                    if (offset >= 0 && trim.commands() > 0) {
-                        trim(trim);
-                    }
-                });
+            SnapshotScan scan = readBack.advance();
+            if (scan != null) {
+                complete(task, scan);
             }
         }
     }
 
-    private void trim(SnapshotTask.Trim trim) {
-        var unused = client.deleteRecords(COMMANDS.topic(), 0, trim.commands())
-                .thenCompose(start -> client.deleteRecords(SNAPSHOTS.topic(), 0, trim.snapshots()))
-                .thenRun(() -> workload.reached("state machine topics trimmed"));
+    private void complete(SnapshotTask task, SnapshotScan scan) {
+        byte[] done = task.doneRecord(scan);
+        SnapshotTask.Trim trim = task.trim(scan);
+        end(done != null);
+        if (done == null) {
+            workload.reached("snapshot left incomplete");
+            return;
+        }
+        host.append(COMMANDS, done, offset -> {
+            if (offset >= 0 && trim != null) {
+                var unused = client.deleteRecords(COMMANDS.topic(), 0, trim.commands())
+                        .thenCompose(start -> client.deleteRecords(SNAPSHOTS.topic(), 0, trim.snapshots()))
+                        .thenRun(() -> workload.reached("state machine topics trimmed"));
+            }
+        });
     }
 
     /** Continues to scan the topic. At its end, restores the newest usable snapshot, if any, and returns true. */
     boolean load(Replica replica, long logStart) {
-        if (scanEnd == null || scanEnd.isCompletedExceptionally()) {
-            consumer.assign(List.of(SNAPSHOTS));
-            startScan(0);
+        SnapshotScan scan = loading.advance();
+        if (scan == null) {
             return false;
         }
-        try {
-            for (ConsumedRecord record : consumer.poll(Duration.ZERO)) {
-                scanned.put(record.offset(), Objects.requireNonNull(record.value()));
-            }
-        } catch (OffsetOutOfRangeException trimmed) {
-            startScan(trimmed.logStartOffset());
-            return false;
-        }
-        if (!scanEnd.isDone() || consumer.position(SNAPSHOTS) < scanEnd.join()) {
-            return false;
-        }
-        scanEnd = null;
-        consumer.assign(List.of());
-        restore(replica, logStart);
-        return true;
-    }
-
-    private void startScan(long offset) {
-        scanned.clear();
-        consumer.seek(SNAPSHOTS, offset);
-        scanEnd = host.barrier(SNAPSHOTS);
-    }
-
-    private void restore(Replica replica, long logStart) {
-        SnapshotScan scan = new SnapshotScan();
-        scanned.forEach(scan::accept);
-        StoredSnapshot snapshot = scan.newest(logStart);
         if (scan.isNewestCorrupt()) {
             workload.reached("corrupt snapshot skipped");
         }
-        if (snapshot == null) {
-            // The first failure may be due to a trim during the scan.
-            if (logStart == failedAtLogStart) {
-                workload.report(new SimViolation("S-06", "no intact snapshot reaches the log: logStart=" + logStart));
+        String kind = replica.nextOffset() == 0 ? "new" : "lagging";
+        for (StoredSnapshot snapshot : scan.from(logStart)) {
+            try {
+                replica.restore(
+                        snapshot,
+                        loading.records.tailMap(snapshot.firstChunk()).values().iterator()::next);
+                workload.reached(kind + " host restored a snapshot");
+                return true;
+            } catch (IOException unreadable) {
+                workload.reached("unreadable snapshot skipped");
             }
-            failedAtLogStart = logStart;
-            return;
         }
-        workload.reached(
-                replica.nextOffset() == 0 ? "new host restored a snapshot" : "lagging host restored a snapshot");
-        try {
-            replica.restore(
-                    snapshot, scanned.tailMap(snapshot.firstChunk()).values().iterator()::next);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        // The first failure may be due to a trim during the scan.
+        if (logStart == failedAtLogStart) {
+            workload.report(new SimViolation("S-06", "no usable snapshot reaches the log: logStart=" + logStart));
         }
+        failedAtLogStart = logStart;
+        return !replica.isRestoreIncomplete();
     }
 }

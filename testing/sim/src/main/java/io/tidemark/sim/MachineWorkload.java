@@ -26,6 +26,9 @@ final class MachineWorkload {
     static final TopicPartition COMMANDS = new TopicPartition("counter.commands", 0);
     static final TopicPartition SNAPSHOTS = new TopicPartition("counter.snapshots", 0);
 
+    /** The interval of hosts that take no automatic snapshots. */
+    static final long ON_REQUEST = Long.MAX_VALUE;
+
     private static final int HOSTS = 3;
     private static final int CALLS = 400;
     private static final long CALL_PAUSE_NS = 100_000_000L;
@@ -35,6 +38,12 @@ final class MachineWorkload {
     final long snapshotEvery;
     /** What goes wrong with the next snapshots. */
     final Deque<Defect> defects = new ArrayDeque<>();
+
+    /** The version of the application that new hosts have. */
+    int deployedVersion;
+
+    /** The snapshots that hosts have begun. */
+    int snapshots;
 
     private final SimCluster cluster;
     private final List<MachineHost> hosts = new ArrayList<>();
@@ -64,14 +73,29 @@ final class MachineWorkload {
     static MachineWorkload start(SimCluster cluster, long seed) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed05a0L);
         MachineWorkload workload = new MachineWorkload(cluster, random.nextInt(5, 40));
-        // One corrupt snapshot at most: the log is kept only for the two newest.
-        int corrupt = random.nextInt(6);
+        // One unreadable snapshot at most: the log is kept only for the two newest.
+        int unreadable = random.nextInt(1, 6);
+        List<Defect> others = List.of(Defect.LOST_MANIFEST, Defect.FLIPPED_BIT, Defect.FLIPPED_BIT, Defect.SLOW);
         for (int i = 0; i < 20; i++) {
+            int choice = random.nextInt(4 * others.size());
             workload.defects.add(
-                    i == corrupt ? Defect.FLIPPED_BIT : random.nextInt(4) == 0 ? Defect.LOST_MANIFEST : Defect.NONE);
+                    i == unreadable ? Defect.UNREADABLE : choice < others.size() ? others.get(choice) : Defect.NONE);
         }
+        workload.host(0).failsSnapshots = random.nextInt(3) == 0;
+        workload.host(1).recordsPerStep = random.nextInt(1, 4);
+        workload.host(2).machine.wallClockOffsetMs += random.nextInt(-1, 2) * 365L * 86_400_000L;
+        workload.deployedVersion = 1;
         workload.work(random);
         return workload;
+    }
+
+    /** Deletes all snapshots with their topic, and creates it again. */
+    void recreateSnapshots() {
+        SteppedClient client = cluster.clients().get(0).client();
+        cluster.await(BOUND_NS, client.deleteTopic(SNAPSHOTS.topic())::isDone);
+        cluster.runFor(5 * SECOND_NS);
+        createTopic(SNAPSHOTS.topic());
+        cluster.runFor(5 * SECOND_NS);
     }
 
     private void createTopic(String name) {
@@ -108,6 +132,10 @@ final class MachineWorkload {
             call(host, random);
             if (choice < 4 || (choice < 6 && host.isLeader())) {
                 host.pause(random.nextLong(8 * SECOND_NS));
+            } else if (choice == 6) {
+                host.block(random.nextLong(8 * SECOND_NS));
+            } else if (choice < 10 && hosts.stream().allMatch(each -> each.counter.logicVersion() == deployedVersion)) {
+                host.upgrade();
             }
         }
         cluster.world().scheduler().after(1 + random.nextLong(CALL_PAUSE_NS), () -> work(random));
@@ -165,6 +193,7 @@ final class MachineWorkload {
     }
 
     Defect nextDefect() {
+        snapshots++;
         return defects.isEmpty() ? Defect.NONE : defects.remove();
     }
 

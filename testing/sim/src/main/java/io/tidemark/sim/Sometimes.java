@@ -97,6 +97,7 @@ final class Sometimes {
         "state machine topics trimmed",
         "snapshot left incomplete",
         "corrupt snapshot skipped",
+        "unreadable snapshot skipped",
         "new host restored a snapshot",
         "lagging host restored a snapshot",
         "command of an ended term dropped",

@@ -37,6 +37,7 @@ final class MachineScenariosTest {
     void shouldRestoreThePreviousSnapshotIfTheNewestIsCorrupt(Scenario scenario) {
         MachineWorkload counter = start(scenario);
         snapshot(scenario, counter, Defect.NONE);
+        snapshot(scenario, counter, Defect.NONE);
         snapshot(scenario, counter, Defect.FLIPPED_BIT);
         counter.finish();
         assertTrue(scenario.hasReached("state machine topics trimmed"));

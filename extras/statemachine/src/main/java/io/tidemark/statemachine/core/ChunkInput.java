@@ -63,8 +63,8 @@ final class ChunkInput extends InputStream {
                     size += fields.remaining();
                     crc.update(record, fields.position(), fields.remaining());
                     chunk = fields;
-                    verified =
-                            size == snapshot.size() && SnapshotScan.seal(crc, snapshot.offset()) == snapshot.checksum();
+                    verified = size == snapshot.size()
+                            && SnapshotScan.seal(crc, snapshot.offset(), snapshot.version()) == snapshot.checksum();
                 }
             }
         }

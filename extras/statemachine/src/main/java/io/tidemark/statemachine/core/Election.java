@@ -1,5 +1,6 @@
 package io.tidemark.statemachine.core;
 
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,8 @@ public final class Election {
     private long nextSendNs;
     private long claimNotBeforeNs;
     private long lastTerm = Records.NO_TERM;
+    private boolean mayLead = true;
+    private boolean givesWay;
     private boolean leading;
     private long endNs;
 
@@ -33,14 +36,51 @@ public final class Election {
         final boolean continues = activeTerm(nowNs) == current.term();
         lease = current;
         seenNs = nowNs;
-        leading = current.host() == host && (continues || current.term() > lastTerm);
+        leading = mayLead && current.host() == host && (continues || current.term() > lastTerm);
+        if (current.host() == host) {
+            lastTerm = Math.max(lastTerm, current.term());
+        }
         if (leading) {
-            lastTerm = current.term();
-            // The last fifth is for stopping the duties, and for clocks that run at different rates.
-            endNs = current.sentNs() + timeoutNs - timeoutNs / SENDS_PER_TIMEOUT;
+            endNs = continues ? later(endNs, endAfter(current.sentNs())) : endAfter(current.sentNs());
         } else if (current.host() == 0) {
             nextSendNs = nowNs;
         }
+    }
+
+    /**
+     * Reports that a record from {@link #poll} is stored, so that a leader need not apply it in time. A renewal that is
+     * stored during its term takes effect, because no other host has claimed yet.
+     *
+     * @param lagMaxNs how far behind the log the host may be
+     */
+    public void onStored(byte[] record, long lagMaxNs, long nowNs) {
+        final ByteBuffer fields = Records.fields(record);
+        if (Records.type(record) == Records.Type.RENEWAL
+                && fields.getLong() == activeTerm(nowNs)
+                && nowNs - lease.sentNs() < lagMaxNs) {
+            endNs = later(endNs, endAfter(fields.getLong()));
+        }
+    }
+
+    /** The last fifth is for stopping the duties, and for clocks that run at different rates. */
+    private long endAfter(long sentNs) {
+        return sentNs + timeoutNs - timeoutNs / SENDS_PER_TIMEOUT;
+    }
+
+    private static long later(long oneNs, long otherNs) {
+        return oneNs - otherNs > 0 ? oneNs : otherNs;
+    }
+
+    /** Sets whether this host claims the lease. False also ends its term. */
+    public void mayLead(boolean value) {
+        mayLead = value;
+        leading &= value;
+    }
+
+    /** Sets whether this host claims only if no other does. True also ends its term. */
+    public void giveWay(boolean value) {
+        leading &= givesWay || !value;
+        givesWay = value;
     }
 
     /** Returns the term in which this host leads, or {@link Records#NO_TERM}. An ended term never returns. */
@@ -67,7 +107,9 @@ public final class Election {
         final byte[] record;
         if (activeTerm(nowNs) != Records.NO_TERM) {
             record = Records.of(Records.Type.RENEWAL, lastTerm, nowNs);
-        } else if (mayClaim && nowNs - claimNotBeforeNs >= 0 && isVacant(nowNs)) {
+        } else if (mayClaim && !mayLead && lease.host() == host) {
+            record = Records.departure(host);
+        } else if (mayClaim && mayLead && nowNs - claimNotBeforeNs >= 0 && isVacant(nowNs)) {
             record = Records.of(Records.Type.CLAIM, host, lease.offset(), timeoutNs, nowNs);
         } else {
             return null;
@@ -77,6 +119,7 @@ public final class Election {
     }
 
     private boolean isVacant(long nowNs) {
-        return lease.host() == 0 || lease.host() == host || nowNs - seenNs > lease.timeoutNs();
+        final boolean isOthers = lease.host() != 0 && lease.host() != host;
+        return nowNs - seenNs >= (isOthers ? lease.timeoutNs() + 1 : 0) + (givesWay ? timeoutNs : 0);
     }
 }

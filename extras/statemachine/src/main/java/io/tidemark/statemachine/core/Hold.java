@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a host that the log's start has overtaken postpone automatic snapshots, whose trimming could otherwise overtake
- * every restore that it begins. The host repeats a record until it reads one of them promptly. Thread-safe.
+ * every restore that it begins. The host repeats a record until it reads one of them promptly. A host that takes long
+ * to write a snapshot does the same, so that no other host replaces its request. Thread-safe.
  */
 public final class Hold {
     private static final long INTERVAL_NS = 500_000_000;
@@ -16,6 +17,8 @@ public final class Hold {
     private final long host;
     private boolean behind;
     private long behindSinceNs;
+    private boolean writing;
+    private long writingSinceNs;
     private long nextSendNs;
     private long postponedUntilNs;
 
@@ -33,14 +36,25 @@ public final class Hold {
         }
     }
 
+    /** Reports that this host begins or ends a snapshot. */
+    public synchronized void onWriting(boolean isWriting, long nowNs) {
+        writing = isWriting;
+        writingSinceNs = nowNs;
+        if (!behind) {
+            nextSendNs = nowNs + INTERVAL_NS;
+        }
+    }
+
     /** Returns a record to append, or null if none is due. */
     public synchronized byte @Nullable [] poll(long nowNs) {
-        if (!behind || nowNs - nextSendNs < 0) {
+        final boolean holdsForWriting = writing && nowNs - writingSinceNs < DURATION_MAX_NS;
+        if (!(behind || holdsForWriting) || nowNs - nextSendNs < 0) {
             return null;
         }
         nextSendNs = nowNs + INTERVAL_NS;
         // After the limit, the record only serves to find out whether the host has caught up.
-        return Records.of(Records.Type.HOLD, host, nowNs, nowNs - behindSinceNs < DURATION_MAX_NS ? 1 : 0);
+        final boolean postpones = holdsForWriting || nowNs - behindSinceNs < DURATION_MAX_NS;
+        return Records.of(Records.Type.HOLD, host, nowNs, postpones ? 1 : 0);
     }
 
     /** Takes a record from {@link Replica.Events#onHold}. */

@@ -10,9 +10,10 @@ public final class Outcome {
     static final Outcome EXPIRED = new Outcome(Status.EXPIRED, null);
     static final Outcome TERM_ENDED = new Outcome(Status.TERM_ENDED, null);
     static final Outcome INVALID_ID = new Outcome(Status.INVALID_ID, null);
+    static final Outcome OTHER_BYTES = new Outcome(Status.OTHER_BYTES, null);
 
     /** Counted for each retained result, so that empty ones are bounded too. */
-    private static final int OVERHEAD_BYTES = 64;
+    static final int OVERHEAD_BYTES = 64;
 
     private static final int NULL_RESULT = -1;
     private static final int NO_RESULT = -2;
@@ -28,8 +29,10 @@ public final class Outcome {
         EXPIRED,
         /** Not applied, because the command's term has ended. */
         TERM_ENDED,
-        /** Not applied, because the request id belongs to another command or another log. */
-        INVALID_ID
+        /** Not applied, because the request id belongs to another log. */
+        INVALID_ID,
+        /** This record was not applied. One with its request id was, which may be another encoding of the command. */
+        OTHER_BYTES
     }
 
     private Outcome(Status status, byte @Nullable [] result) {

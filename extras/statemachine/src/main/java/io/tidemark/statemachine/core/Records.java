@@ -10,12 +10,16 @@ public final class Records {
     public static final long NO_TERM = -1;
 
     static final int MAGIC = 0x544D534D;
-    static final int VERSION = 1;
+    static final int VERSION = 2;
     static final int HEADER_BYTES = 6;
+    static final int RESULTS_BYTES = 5 * Long.BYTES;
 
     private Records() {}
 
-    /** The position of a constant, from 0, is its stored code. */
+    /**
+     * The position of a constant, from 0, is its stored code. Those of version 2 occur only after an upgrade of the
+     * application, so that hosts of version 1 can run until then.
+     */
     enum Type {
         COMMAND(5),
         REQUEST(5),
@@ -27,14 +31,22 @@ public final class Records {
         CHUNK(2),
         MANIFEST(4),
         HOLD(3),
-        DEPARTURE(1);
+        DEPARTURE(1),
+        UPGRADE(3, 2),
+        VERSIONED_MANIFEST(5, 2);
 
         private static final Type[] BY_CODE = values();
 
         private final int fields;
+        private final int version;
 
         Type(int fields) {
+            this(fields, 1);
+        }
+
+        Type(int fields, int version) {
             this.fields = fields;
+            this.version = version;
         }
     }
 
@@ -70,6 +82,24 @@ public final class Records {
                 .array();
     }
 
+    /** Encodes a change of the application's version. The host and sequence only say who waits for it. */
+    public static byte[] upgrade(long host, long sequence, int version) {
+        return of(Type.UPGRADE, host, sequence, version);
+    }
+
+    /** Encodes a digest of {@link Results} as a hold of no host with more fields, which an earlier release ignores. */
+    @SuppressWarnings("ByteBufferBackingArray") // The buffer is allocated whole.
+    static byte[] results(long host, long start, long from, long end, int digest) {
+        return start(Type.HOLD, RESULTS_BYTES)
+                .position(HEADER_BYTES + Type.HOLD.fields * Long.BYTES)
+                .putLong(host)
+                .putLong(start)
+                .putLong(from)
+                .putLong(end)
+                .putLong(digest)
+                .array();
+    }
+
     /** Encodes the end of a term, which its host sends once its duties have stopped. */
     public static byte[] resignation(long term) {
         return of(Type.RESIGNATION, term);
@@ -98,7 +128,7 @@ public final class Records {
     static ByteBuffer start(Type type, int payloadBytes) {
         return ByteBuffer.allocate(HEADER_BYTES + type.fields * Long.BYTES + payloadBytes)
                 .putInt(MAGIC)
-                .put((byte) VERSION)
+                .put((byte) type.version)
                 .put((byte) type.ordinal());
     }
 
@@ -113,13 +143,12 @@ public final class Records {
 
     /** Returns a record's type, or null if it is foreign, malformed or of another version. */
     static @Nullable Type type(byte @Nullable [] record) {
-        if (record == null || version(record) != VERSION) {
+        final int version = version(record);
+        if (record == null || version == 0 || Byte.toUnsignedInt(record[HEADER_BYTES - 1]) >= Type.BY_CODE.length) {
             return null;
         }
-        final int code = Byte.toUnsignedInt(record[HEADER_BYTES - 1]);
-        return code < Type.BY_CODE.length && record.length >= HEADER_BYTES + Type.BY_CODE[code].fields * Long.BYTES
-                ? Type.BY_CODE[code]
-                : null;
+        final Type type = Type.BY_CODE[record[HEADER_BYTES - 1]];
+        return version == type.version && record.length >= HEADER_BYTES + type.fields * Long.BYTES ? type : null;
     }
 
     /** Returns a buffer at the first field of a well-formed record. */

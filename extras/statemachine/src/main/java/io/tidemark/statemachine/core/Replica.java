@@ -3,7 +3,9 @@ package io.tidemark.statemachine.core;
 import io.tidemark.statemachine.RequestId;
 import io.tidemark.statemachine.StateMachine;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInput;
 import java.io.DataInputStream;
+import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,24 +16,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One host's copy of the replicated state: the application's machine, the sessions, the request ids, the lease and the
- * snapshot history. All of it depends only on the records of the commands topic. After an exception from {@link #apply}
- * the replica must be discarded; after one from {@link #restore}, only another restore may follow.
+ * One host's copy of the replicated state: the application's machine and version, the sessions, the request ids, the
+ * lease and the snapshot history. All of it depends only on the records of the commands topic. After an exception from
+ * {@link #apply} the replica must be discarded; after one from {@link #restore}, only another restore may follow.
  */
 public final class Replica {
     private final StateMachine<byte[], byte[]> machine;
     private final long host;
     private final Events events;
+    private final Limits limits;
     private final Sessions sessions;
-    private final Requests requests;
+    private final Results results;
     private final SnapshotHistory snapshots = new SnapshotHistory();
+    private Requests requests;
     private Lease lease = Lease.NONE;
+    private int version;
     private long nextOffset;
     private long timeMs;
     private boolean restoring;
 
     /** The restored snapshot, until its request has been found in the log. */
     private @Nullable StoredSnapshot restored;
+
+    /** The checksum of the last record before a checkpoint, until that record has been found in the log. */
+    private @Nullable Integer resumed;
+
+    private byte @Nullable [] lastRecord;
 
     /** Receives what the host must act on, after the record that caused it has been applied. */
     public interface Events {
@@ -57,7 +67,9 @@ public final class Replica {
         this.host = host;
         this.events = events;
         this.sessions = new Sessions(limits);
+        this.limits = limits;
         this.requests = new Requests(limits);
+        this.results = new Results(host);
     }
 
     /** Returns the offset of the record that {@link #apply} needs next. */
@@ -65,9 +77,9 @@ public final class Replica {
         return nextOffset;
     }
 
-    /** Returns whether a snapshot was restored that the next record must still show to belong to this log. */
-    public boolean isRestoreUnconfirmed() {
-        return restored != null;
+    /** Returns false during a restore, and until the next record shows that a loaded state belongs to this log. */
+    public boolean isConsistent() {
+        return !restoring && restored == null && resumed == null;
     }
 
     /** Returns whether a restore has failed, which leaves a part of a state. */
@@ -80,13 +92,26 @@ public final class Replica {
         return lease.host() == host;
     }
 
-    /**
-     * Returns whether the leader should request a snapshot.
-     *
-     * @param everyCommands the commands between snapshots, or 0 for the default, which grows with the state
-     */
-    public boolean isSnapshotDue(long everyCommands) {
-        return snapshots.isDue(everyCommands);
+    public Lease lease() {
+        return lease;
+    }
+
+    /** Returns the application's version that is in effect. */
+    public int version() {
+        return version;
+    }
+
+    /** Returns the time of the last command, or 0. */
+    public long timeMs() {
+        return timeMs;
+    }
+
+    public SnapshotHistory snapshots() {
+        return snapshots;
+    }
+
+    public Results results() {
+        return results;
     }
 
     /**
@@ -100,13 +125,12 @@ public final class Replica {
                     + "; the topic must never be compacted");
         }
         final Records.Type type = Records.type(record);
-        if (restored != null) {
-            checkRequestOf(restored, type, record);
-            restored = null;
-            nextOffset++;
+        lastRecord = record;
+        if (restored != null || resumed != null) {
+            confirm(type, record);
             return;
         }
-        if (type == null && Records.version(record) > Records.VERSION) {
+        if (type == null && Records.version(record) > 1) {
             throw new IllegalStateException("the record has a newer format: version=" + Records.version(record)
                     + ", supported=" + Records.VERSION + "; upgrade Tidemark on this host");
         }
@@ -124,9 +148,57 @@ public final class Replica {
             case CLAIM -> onClaim(offset, fields);
             case RENEWAL, RESIGNATION, DEPARTURE -> onLeaseChange(offset, type, fields);
             case SNAPSHOT_REQUEST -> onSnapshotRequest(offset, fields.getLong(), fields.getLong());
-            case SNAPSHOT_DONE -> snapshots.onDone(fields.getLong(), fields.getLong(), fields.getLong());
-            case HOLD -> events.onHold(fields.getLong(), fields.getLong(), fields.getLong() != 0);
-            case CHUNK, MANIFEST -> events.onSkipped(offset);
+            case SNAPSHOT_DONE -> snapshots.onDone(fields.getLong(), fields.getLong(), fields.getLong(), timestampMs);
+            case HOLD -> onHold(offset, fields);
+            case UPGRADE -> onUpgrade(fields.getLong(), fields.getLong(), fields.getLong());
+            case CHUNK, MANIFEST, VERSIONED_MANIFEST -> events.onSkipped(offset);
+        }
+    }
+
+    private void confirm(Records.@Nullable Type type, byte @Nullable [] record) {
+        if (restored != null) {
+            checkRequestOf(restored, type, record);
+        } else if (!Objects.equals(resumed, lastChecksum())) {
+            throw Checkpoint.foreign("storedOffset=" + nextOffset);
+        }
+        restored = null;
+        resumed = null;
+        nextOffset++;
+    }
+
+    private int lastChecksum() {
+        return lastRecord == null ? 0 : Requests.checksum(lastRecord);
+    }
+
+    private void onHold(long offset, ByteBuffer fields) {
+        events.onHold(fields.getLong(), fields.getLong(), fields.getLong() != 0);
+        if (fields.remaining() >= Records.RESULTS_BYTES) {
+            results.onRecord(offset, fields);
+        }
+    }
+
+    private void onUpgrade(long submitter, long sequence, long target) {
+        if (target > version) {
+            setVersion(target);
+        }
+        if (submitter == host) {
+            events.onOutcome(sequence, Outcome.applied(null));
+        }
+    }
+
+    private void setVersion(long target) {
+        requireVersion(target);
+        if (target != version) {
+            version = (int) target;
+            machine.onLogicVersion(version);
+        }
+    }
+
+    /** Throws an {@link IllegalStateException} if the machine's code does not have a version. */
+    public void requireVersion(long target) {
+        if (target > machine.logicVersion()) {
+            throw new IllegalStateException("the state machine was upgraded beyond this host's code: version=" + target
+                    + ", supported=" + machine.logicVersion() + "; deploy the newer application on this host");
         }
     }
 
@@ -150,7 +222,7 @@ public final class Replica {
             outcome = Outcome.TERM_ENDED;
         }
         if (outcome == null) {
-            outcome = run(offset, timestampMs, Records.payload(fields));
+            outcome = run(offset, timestampMs, submitter, Records.payload(fields));
             sessions.add(submitter, sequence, confirmed, offset, outcome);
         }
         if (submitter == host) {
@@ -169,7 +241,7 @@ public final class Replica {
             final int checksum = Requests.checksum(command);
             outcome = requests.find(id, checksum);
             if (outcome == null) {
-                outcome = run(offset, timestampMs, command);
+                outcome = run(offset, timestampMs, submitter, command);
                 requests.add(id, offset, checksum, outcome);
             }
         }
@@ -178,16 +250,17 @@ public final class Replica {
         }
     }
 
-    private Outcome run(long offset, long timestampMs, byte[] command) {
+    private Outcome run(long offset, long timestampMs, long submitter, byte[] command) {
         timeMs = Math.max(timeMs, timestampMs);
-        return Outcome.applied(machine.apply(offset, timeMs, command));
+        final byte[] result = machine.apply(offset, timeMs, command);
+        results.add(offset, result, submitter == host);
+        return Outcome.applied(result);
     }
 
     private void onClaim(long offset, ByteBuffer fields) {
         final long claimant = fields.getLong();
         if (fields.getLong() == lease.offset()) {
             lease = new Lease(offset, claimant, offset, fields.getLong(), fields.getLong());
-            snapshots.onNewTerm();
             events.onLease(lease);
         }
     }
@@ -204,12 +277,14 @@ public final class Replica {
 
     private void onSnapshotRequest(long offset, long writer, long id) {
         snapshots.onRequest(offset);
+        results.onSnapshotRequest(offset);
         if (writer == host) {
             events.onSnapshotRequest(
                     id,
                     () -> new SnapshotTask(
                             id,
                             offset,
+                            version,
                             snapshots.lastComplete(),
                             state(),
                             Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")));
@@ -226,23 +301,64 @@ public final class Replica {
         return requests.find(id, Requests.checksum(command));
     }
 
+    /** Like {@link #outcome(long, long)}, for an upgrade. */
+    public @Nullable Outcome outcome(int target) {
+        return target <= version ? Outcome.applied(null) : null;
+    }
+
     /** Returns the replicated state other than the machine's, as a snapshot stores it. Equal at equal offsets. */
     public byte[] state() {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeLong(timeMs);
-            out.writeLong(lease.term());
-            out.writeLong(lease.host());
-            out.writeLong(lease.offset());
-            out.writeLong(lease.timeoutNs());
-            out.writeLong(lease.sentNs());
-            snapshots.write(out);
-            sessions.write(out);
-            requests.write(out);
+            writeState(out);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
+    }
+
+    private void writeState(DataOutput out) throws IOException {
+        out.writeLong(timeMs);
+        out.writeLong(lease.term());
+        out.writeLong(lease.host());
+        out.writeLong(lease.offset());
+        out.writeLong(lease.timeoutNs());
+        out.writeLong(lease.sentNs());
+        snapshots.write(out);
+        sessions.write(out);
+        requests.write(out);
+    }
+
+    private void readState(DataInput in, long offset) throws IOException {
+        timeMs = in.readLong();
+        lease = new Lease(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
+        snapshots.read(in, offset);
+        sessions.read(in);
+        requests = Requests.read(in, limits);
+    }
+
+    void writeCheckpoint(DataOutput out) throws IOException {
+        out.writeLong(nextOffset);
+        out.writeInt(lastChecksum());
+        out.writeInt(version);
+        writeState(out);
+        snapshots.writeProgress(out);
+        results.write(out, nextOffset);
+    }
+
+    /** The next record to apply is the last one before the checkpoint, which is only compared. */
+    void readCheckpoint(DataInput in) throws IOException {
+        nextOffset = in.readLong() - 1;
+        resumed = in.readInt();
+        setVersion(in.readInt());
+        readState(in, nextOffset);
+        snapshots.readProgress(in);
+        results.read(in, nextOffset + 1);
+        events.onLease(lease);
+    }
+
+    void requireRestore() {
+        restoring = true;
     }
 
     /**
@@ -252,13 +368,11 @@ public final class Replica {
      */
     public void restore(StoredSnapshot snapshot, Supplier<byte[]> records) throws IOException {
         final ChunkInput chunks = new ChunkInput(snapshot, records);
-        final DataInputStream in = new DataInputStream(chunks);
         restoring = true;
-        timeMs = in.readLong();
-        lease = new Lease(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
-        snapshots.read(in, snapshot.offset());
-        sessions.read(in);
-        requests.read(in);
+        resumed = null;
+        setVersion(snapshot.version());
+        readState(new DataInputStream(chunks), snapshot.offset());
+        results.onRestored(snapshot.offset());
         machine.restore(chunks);
         chunks.finish();
         restoring = false;

@@ -4,10 +4,7 @@ import io.tidemark.statemachine.RequestId;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
-import java.util.ArrayDeque;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -17,26 +14,27 @@ import org.jspecify.annotations.Nullable;
  * unknown id is new if that offset is above the offset of every evicted command.
  */
 final class Requests {
+    private static final int NULL_RESULT = -1;
+
     private final Limits limits;
-    private final Map<RequestId, Request> byId = new LinkedHashMap<>();
-    private final ArrayDeque<Request> withResult = new ArrayDeque<>();
+
+    /** An entry's value is the command's checksum, and the low half of the position of its result. */
+    private final RequestTable ids;
+
+    /** Each result is a length and bytes. */
+    private final ByteQueue results = new ByteQueue();
+
+    private long resultsStart;
+
+    /** The number of oldest ids whose results are not retained. */
+    private int withoutResult;
+
     private long evictedOffset = -1;
     private long resultBytes;
 
-    private static final class Request {
-        final long offset;
-        final int checksum;
-        Outcome outcome;
-
-        Request(long offset, int checksum, Outcome outcome) {
-            this.offset = offset;
-            this.checksum = checksum;
-            this.outcome = outcome;
-        }
-    }
-
     Requests(Limits limits) {
         this.limits = limits;
+        this.ids = new RequestTable(limits.requests());
     }
 
     static int checksum(byte[] command) {
@@ -48,62 +46,89 @@ final class Requests {
     /** Returns the outcome of a command that must not be applied again, or null if the command is new. */
     @Nullable
     Outcome find(RequestId id, int checksum) {
-        final Request request = byId.get(id);
-        if (request == null) {
+        final int rank = ids.find(id);
+        if (rank == RequestTable.ABSENT) {
             return id.offset() <= evictedOffset ? Outcome.EXPIRED : null;
         }
-        return request.checksum == checksum ? request.outcome : Outcome.INVALID_ID;
+        return checksumOf(rank) == checksum ? outcomeOf(rank) : Outcome.OTHER_BYTES;
     }
 
-    void add(RequestId id, long offset, int checksum, Outcome outcome) {
-        final Request request = new Request(offset, checksum, outcome);
-        byId.put(id, request);
-        if (outcome.status() == Outcome.Status.APPLIED) {
-            withResult.add(request);
-            resultBytes += outcome.retainedBytes();
+    private int checksumOf(int rank) {
+        return (int) (ids.value(rank) >> Integer.SIZE);
+    }
+
+    private Outcome outcomeOf(int rank) {
+        if (rank < withoutResult) {
+            return Outcome.EXPIRED;
         }
-        if (byId.size() > limits.requests()) {
-            final Iterator<Request> oldestFirst = byId.values().iterator();
-            final Request oldest = oldestFirst.next();
-            oldestFirst.remove();
-            evictedOffset = oldest.offset;
-            if (oldest.outcome.status() == Outcome.Status.APPLIED) {
+        final int distance = (int) (ids.value(rank) - resultsStart);
+        final long position = resultsStart + distance;
+        final int length = lengthAt(position);
+        return Outcome.applied(length == NULL_RESULT ? null : results.get(position + Integer.BYTES, length));
+    }
+
+    private int lengthAt(long position) {
+        return ByteBuffer.wrap(results.get(position, Integer.BYTES)).getInt();
+    }
+
+    /** An outcome without a result may only follow others of its kind. */
+    void add(RequestId id, long offset, int checksum, Outcome outcome) {
+        if (ids.size() == limits.requests()) {
+            evictedOffset = ids.offset(0);
+            if (withoutResult == 0) {
                 dropResult();
             }
+            ids.removeOldest();
+            withoutResult--;
         }
-        while (resultBytes > limits.resultBytes()) {
+        final long bytes = outcome.retainedBytes();
+        while (withoutResult < ids.size() && resultBytes + bytes > limits.resultBytes()) {
             dropResult();
         }
+        ids.add(id, offset, ((long) checksum << Integer.SIZE) | (results.end() & 0xFFFF_FFFFL));
+        if (outcome.status() != Outcome.Status.APPLIED || bytes > limits.resultBytes()) {
+            withoutResult++;
+            return;
+        }
+        final byte[] result = outcome.result();
+        final byte[] length = new byte[Integer.BYTES];
+        ByteBuffer.wrap(length).putInt(result == null ? NULL_RESULT : result.length);
+        results.add(length);
+        if (result != null) {
+            results.add(result);
+        }
+        resultBytes += bytes;
     }
 
     private void dropResult() {
-        final Request oldest = withResult.removeFirst();
-        resultBytes -= oldest.outcome.retainedBytes();
-        oldest.outcome = Outcome.EXPIRED;
+        final int length = Math.max(0, lengthAt(resultsStart));
+        resultsStart += Integer.BYTES + length;
+        results.removeBelow(resultsStart);
+        resultBytes -= Outcome.OVERHEAD_BYTES + length;
+        withoutResult++;
     }
 
     void write(DataOutput out) throws IOException {
         out.writeLong(evictedOffset);
-        out.writeInt(byId.size());
-        for (Map.Entry<RequestId, Request> entry : byId.entrySet()) {
-            final RequestId id = entry.getKey();
+        out.writeInt(ids.size());
+        for (int rank = 0; rank < ids.size(); rank++) {
+            final RequestId id = ids.id(rank);
             out.writeLong(id.offset());
             out.writeLong(id.unique().getMostSignificantBits());
             out.writeLong(id.unique().getLeastSignificantBits());
-            out.writeLong(entry.getValue().offset);
-            out.writeInt(entry.getValue().checksum);
-            entry.getValue().outcome.write(out);
+            out.writeLong(ids.offset(rank));
+            out.writeInt(checksumOf(rank));
+            outcomeOf(rank).write(out);
         }
     }
 
-    void read(DataInput in) throws IOException {
-        byId.clear();
-        withResult.clear();
-        resultBytes = 0;
-        evictedOffset = in.readLong();
+    static Requests read(DataInput in, Limits limits) throws IOException {
+        final Requests requests = new Requests(limits);
+        requests.evictedOffset = in.readLong();
         for (int count = in.readInt(); count > 0; count--) {
             final RequestId id = new RequestId(in.readLong(), new UUID(in.readLong(), in.readLong()));
-            add(id, in.readLong(), in.readInt(), Outcome.read(in));
+            requests.add(id, in.readLong(), in.readInt(), Outcome.read(in));
         }
+        return requests;
     }
 }

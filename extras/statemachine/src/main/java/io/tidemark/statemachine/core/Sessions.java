@@ -19,6 +19,10 @@ final class Sessions {
     /** Ordered by last applied command. Not in access order, which a lookup on one host would change. */
     private final Map<Long, Session> byHost = new LinkedHashMap<>();
 
+    /** The last entry, which a run of commands from one host need not look up or move. */
+    private @Nullable Session newest;
+
+    private long newestHost;
     private long evictedOffset = -1;
     private long resultBytes;
 
@@ -37,7 +41,7 @@ final class Sessions {
     /** Returns the outcome of a command that must not be applied again, or null if the command is new. */
     @Nullable
     Outcome find(long host, long sequence, long floor) {
-        final Session session = byHost.get(host);
+        final Session session = newest != null && host == newestHost ? newest : byHost.get(host);
         if (session == null) {
             return floor <= evictedOffset ? Outcome.EXPIRED : null;
         }
@@ -53,11 +57,7 @@ final class Sessions {
     }
 
     void add(long host, long sequence, long confirmed, long offset, Outcome outcome) {
-        Session session = byHost.remove(host);
-        if (session == null) {
-            session = new Session();
-        }
-        byHost.put(host, session);
+        final Session session = newest != null && host == newestHost ? newest : makeNewest(host);
         session.sequence = sequence;
         session.offset = offset;
         while (!session.results.isEmpty() && session.results.getFirst().sequence < confirmed) {
@@ -67,6 +67,15 @@ final class Sessions {
         if (byHost.size() > limits.sessions() || resultBytes > limits.resultBytes()) {
             evict();
         }
+    }
+
+    private Session makeNewest(long host) {
+        final Session known = byHost.remove(host);
+        final Session session = known == null ? new Session() : known;
+        byHost.put(host, session);
+        newest = session;
+        newestHost = host;
+        return session;
     }
 
     private void retain(Session session, long sequence, Outcome outcome) {
@@ -111,6 +120,7 @@ final class Sessions {
 
     void read(DataInput in) throws IOException {
         byHost.clear();
+        newest = null;
         resultBytes = 0;
         evictedOffset = in.readLong();
         for (int sessions = in.readInt(); sessions > 0; sessions--) {

@@ -2,17 +2,22 @@ package io.tidemark.statemachine.core;
 
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies the snapshots in one pass over their topic, without keeping their bytes, and selects the newest. */
+/** Verifies the snapshots in one pass over their topic, without keeping their bytes. */
 public final class SnapshotScan {
     /** Chunks of several writers can be interleaved, and a writer that failed leaves no manifest. */
     private static final int INCOMPLETE_MAX = 1024;
 
+    private static final int INTACT_MAX = 1024;
+
     private final Map<Long, Chunks> incomplete = new LinkedHashMap<>();
-    private @Nullable StoredSnapshot newest;
+    private final NavigableMap<Long, StoredSnapshot> intact = new TreeMap<>();
     private long newestCorrupt = -1;
 
     private static final class Chunks {
@@ -22,8 +27,11 @@ public final class SnapshotScan {
         long size;
     }
 
-    static long seal(CRC32C crc, long offset) {
+    static long seal(CRC32C crc, long offset, long version) {
         crc.update(ByteBuffer.allocate(Long.BYTES).putLong(0, offset));
+        if (version != 0) {
+            crc.update(ByteBuffer.allocate(Long.BYTES).putLong(0, version));
+        }
         return crc.getValue();
     }
 
@@ -32,8 +40,8 @@ public final class SnapshotScan {
         final Records.Type type = Records.type(record);
         if (record != null && type == Records.Type.CHUNK) {
             onChunk(recordOffset, Records.fields(record));
-        } else if (record != null && type == Records.Type.MANIFEST) {
-            onManifest(Records.fields(record));
+        } else if (record != null && (type == Records.Type.MANIFEST || type == Records.Type.VERSIONED_MANIFEST)) {
+            onManifest(Records.fields(record), type == Records.Type.VERSIONED_MANIFEST);
         }
     }
 
@@ -56,26 +64,35 @@ public final class SnapshotScan {
         }
     }
 
-    private void onManifest(ByteBuffer fields) {
+    private void onManifest(ByteBuffer fields, boolean hasVersion) {
         final long id = fields.getLong();
         final long offset = fields.getLong();
         final long size = fields.getLong();
         final long checksum = fields.getLong();
+        final long version = hasVersion ? fields.getLong() : 0;
         final Chunks chunks = incomplete.remove(id);
-        if (chunks == null || chunks.size != size || seal(chunks.crc, offset) != checksum) {
+        if (chunks == null || chunks.size != size || seal(chunks.crc, offset, version) != checksum) {
             newestCorrupt = Math.max(newestCorrupt, offset);
-        } else if (newest == null || offset > newest.offset()) {
-            newest = new StoredSnapshot(id, offset, chunks.first, size, checksum);
+        } else {
+            intact.put(offset, new StoredSnapshot(id, offset, chunks.first, size, checksum, (int) version));
+            if (intact.size() > INTACT_MAX) {
+                intact.pollFirstEntry();
+            }
         }
     }
 
-    /** Returns the newest intact snapshot from which a log with this start offset continues, or null. */
-    public @Nullable StoredSnapshot newest(long logStartOffset) {
-        return newest != null && newest.offset() >= logStartOffset ? newest : null;
+    /** Returns the intact snapshots from which a log with this start offset continues, newest first. */
+    public List<StoredSnapshot> from(long logStartOffset) {
+        return List.copyOf(intact.tailMap(logStartOffset, true).descendingMap().values());
+    }
+
+    @Nullable
+    StoredSnapshot at(long offset) {
+        return intact.get(offset);
     }
 
     /** Returns whether a snapshot that is newer than every intact one did not match its manifest. */
     public boolean isNewestCorrupt() {
-        return newestCorrupt > (newest == null ? -1 : newest.offset());
+        return newestCorrupt > (intact.isEmpty() ? -1 : intact.lastKey());
     }
 }

@@ -5,27 +5,20 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Turns one captured state into chunks and a manifest, and says what may be trimmed once they are stored. {@link
- * #write} and {@link #onAcknowledged} share no field, so two threads may call them.
- */
+/** Turns one captured state into chunks and a manifest, and says what may be trimmed once they have been read back. */
 public final class SnapshotTask implements AutoCloseable {
+    private static final int CHUNK_BYTES_MIN = 64;
+
     private final long id;
     private final long offset;
+    private final int version;
     private final Trim previous;
     private final byte[] replicaState;
     private final Snapshot view;
-
-    private long chunks;
-    private long size;
-    private boolean written;
-
-    private long acknowledged;
-    private long firstChunk;
 
     /**
      * The offsets below which the two topics may be deleted.
@@ -35,9 +28,10 @@ public final class SnapshotTask implements AutoCloseable {
      */
     public record Trim(long commands, long snapshots) {}
 
-    SnapshotTask(long id, long offset, Trim previous, byte[] replicaState, Snapshot view) {
+    SnapshotTask(long id, long offset, int version, Trim previous, byte[] replicaState, Snapshot view) {
         this.id = id;
         this.offset = offset;
+        this.version = version;
         this.previous = previous;
         this.replicaState = replicaState;
         this.view = view;
@@ -48,34 +42,52 @@ public final class SnapshotTask implements AutoCloseable {
         return offset;
     }
 
-    /** Passes the records for the snapshots topic to a sink, which must append them in order. Call it once. */
-    public void write(int chunkBytes, Consumer<byte[]> sink) throws IOException {
+    /** Returns where the previous snapshot began, although its topic may have been created again since. */
+    public long previousChunk() {
+        return previous.snapshots();
+    }
+
+    /**
+     * Passes the records for the snapshots topic to a sink, which must append them in order. Call it once.
+     *
+     * @param sink returns false for a record that is too large, and then gets smaller ones
+     */
+    public void write(int chunkBytes, Predicate<byte[]> sink) throws IOException {
         final ChunkOutput out = new ChunkOutput(chunkBytes, sink);
         out.write(replicaState);
         view.writeTo(out);
         out.emit();
-        sink.accept(Records.of(Records.Type.MANIFEST, id, offset, size, SnapshotScan.seal(out.crc, offset)));
-        written = true;
-    }
-
-    /** Reports, in order, that a record from {@link #write} is stored at an offset of the snapshots topic. */
-    public void onAcknowledged(long recordOffset) {
-        if (acknowledged++ == 0) {
-            firstChunk = recordOffset;
+        final long checksum = SnapshotScan.seal(out.crc, offset, version);
+        // An earlier release must not restore a state past an upgrade, which it would then ignore.
+        final byte[] manifest = version == 0
+                ? Records.of(Records.Type.MANIFEST, id, offset, out.size, checksum)
+                : Records.of(Records.Type.VERSIONED_MANIFEST, id, offset, out.size, checksum, version);
+        if (!sink.test(manifest)) {
+            throw tooLarge();
         }
     }
 
-    /**
-     * Returns the start of the previous snapshot, which remains in case this one becomes corrupt. Returns null until
-     * every chunk and the manifest are acknowledged.
-     */
-    public @Nullable Trim trim() {
-        return written && acknowledged == chunks + 1 ? previous : null;
+    private static IOException tooLarge() {
+        return new IOException("the snapshots topic accepts no record; raise its max.message.bytes");
     }
 
-    /** Returns the record for the commands topic that announces the snapshot. Send it once there is a {@link #trim}. */
-    public byte[] doneRecord() {
-        return Records.of(Records.Type.SNAPSHOT_DONE, offset, firstChunk, size);
+    /** Returns the record that announces this snapshot in the commands topic, or null if a scan did not find it. */
+    public byte @Nullable [] doneRecord(SnapshotScan scan) {
+        final StoredSnapshot own = scan.at(offset);
+        return own == null || own.id() != id
+                ? null
+                : Records.of(Records.Type.SNAPSHOT_DONE, offset, own.firstChunk(), own.size());
+    }
+
+    /**
+     * Returns the start of the previous snapshot, which remains in case this one cannot be restored. Returns null
+     * unless the scan found it intact. Trim only after the {@link #doneRecord} is stored.
+     */
+    public @Nullable Trim trim(SnapshotScan scan) {
+        final StoredSnapshot stored = scan.at(previous.commands());
+        return stored != null && stored.firstChunk() == previous.snapshots() && previous.commands() > 0
+                ? previous
+                : null;
     }
 
     @Override
@@ -86,15 +98,22 @@ public final class SnapshotTask implements AutoCloseable {
     private final class ChunkOutput extends OutputStream {
         private final CRC32C crc = new CRC32C();
         private final ByteBuffer buffer;
-        private final Consumer<byte[]> sink;
+        private final Predicate<byte[]> sink;
+        private int chunkBytes;
+        private long chunks;
+        private long size;
 
-        ChunkOutput(int chunkBytes, Consumer<byte[]> sink) {
+        /** Stays set if the sink throws, which the application may ignore. */
+        private boolean isEmitting;
+
+        ChunkOutput(int chunkBytes, Predicate<byte[]> sink) {
             this.buffer = ByteBuffer.allocate(chunkBytes);
+            this.chunkBytes = chunkBytes;
             this.sink = sink;
         }
 
         @Override
-        public void write(int value) {
+        public void write(int value) throws IOException {
             if (!buffer.hasRemaining()) {
                 emit();
             }
@@ -102,7 +121,7 @@ public final class SnapshotTask implements AutoCloseable {
         }
 
         @Override
-        public void write(byte[] bytes, int from, int length) {
+        public void write(byte[] bytes, int from, int length) throws IOException {
             Objects.checkFromIndexSize(from, length, bytes.length);
             for (int done = 0; done < length; ) {
                 if (!buffer.hasRemaining()) {
@@ -114,18 +133,31 @@ public final class SnapshotTask implements AutoCloseable {
             }
         }
 
-        void emit() {
+        void emit() throws IOException {
+            if (isEmitting) {
+                throw new IOException("an earlier part of the snapshot was not stored");
+            }
+            isEmitting = true;
             final int length = buffer.position();
-            // Counted first: if the sink throws and the application ignores that, the snapshot is never complete.
-            final long index = chunks++;
-            sink.accept(Records.start(Records.Type.CHUNK, length)
-                    .putLong(id)
-                    .putLong(index)
-                    .put(buffer.array(), 0, length)
-                    .array());
+            for (int done = 0; done < length; ) {
+                final int count = Math.min(length - done, chunkBytes);
+                if (sink.test(Records.start(Records.Type.CHUNK, count)
+                        .putLong(id)
+                        .putLong(chunks)
+                        .put(buffer.array(), done, count)
+                        .array())) {
+                    chunks++;
+                    done += count;
+                } else if (count > CHUNK_BYTES_MIN) {
+                    chunkBytes = count / 2;
+                } else {
+                    throw tooLarge();
+                }
+            }
             crc.update(buffer.array(), 0, length);
             size += length;
             buffer.clear();
+            isEmitting = false;
         }
     }
 }

@@ -169,12 +169,12 @@ class ReplicaTest {
         final List<byte[]> records = snapshot(11);
         final int previous = records.size();
         records.addAll(snapshot(13));
-        assertEquals(13, scan(records).newest(0).id());
+        assertEquals(13, scan(records).from(0).get(0).id());
         for (byte[] record : records.subList(previous, records.size())) {
             for (int index = 0; index < record.length; index++) {
                 record[index] ^= 0x10;
-                assertEquals(11, scan(records).newest(0).id());
-                assertNull(scan(records).newest(2));
+                assertEquals(11, scan(records).from(0).get(0).id());
+                assertEquals(List.of(), scan(records).from(2));
                 record[index] ^= 0x10;
             }
         }
@@ -187,7 +187,7 @@ class ReplicaTest {
             host.append(command(1 + i % 3, i, 2L * i));
         }
         final List<byte[]> records = snapshot(11);
-        final StoredSnapshot stored = scan(records).newest(0);
+        final StoredSnapshot stored = scan(records).from(0).get(0);
         final Host other = new Host();
         other.replica.restore(stored, records.iterator()::next);
         assertArrayEquals(host.replica.state(), other.replica.state());
@@ -201,19 +201,58 @@ class ReplicaTest {
     }
 
     @Test
-    void shouldTrimToThePreviousSnapshotOnceTheManifestIsAcknowledged() throws IOException {
+    void shouldTrimToThePreviousSnapshotOnlyIfBothAreReadBack() throws IOException {
         host.append(command(HOST, 0, 0));
-        assertTrue(host.replica.isSnapshotDue(1));
-        long offset = 40;
-        for (long id = 1; id <= 2; id++) {
-            for (int left = snapshot(id).size(); left > 0; left--) {
-                assertNull(host.task.trim());
-                host.task.onAcknowledged(offset++);
-            }
-            host.append(host.task.doneRecord());
+        assertTrue(host.replica.snapshots().isDue(1, Long.MAX_VALUE));
+        final List<byte[]> records = snapshot(1);
+        assertNull(host.task.doneRecord(scan(records.subList(0, records.size() - 1))));
+        assertNull(host.task.trim(scan(records)));
+        host.append(host.task.doneRecord(scan(records)));
+        assertFalse(host.replica.snapshots().isDue(1, Long.MAX_VALUE));
+
+        final List<byte[]> second = snapshot(2);
+        assertNull(host.task.trim(scan(second)));
+        records.addAll(second);
+        assertEquals(new SnapshotTask.Trim(1, 0), host.task.trim(scan(records)));
+    }
+
+    @Test
+    void shouldContinueFromATokenOnlyInItsOwnLog() throws IOException {
+        final UUID topic = new UUID(1, 2);
+        host.append(request(0, 1));
+        final byte[] token = Checkpoint.of(host.replica, topic);
+        final Host same = new Host();
+        assertTrue(Checkpoint.resume(same.replica, token, topic, 1));
+        same.append(request(0, 1));
+        assertArrayEquals(token, Checkpoint.of(same.replica, topic));
+
+        assertThrows(IllegalStateException.class, () -> Checkpoint.resume(new Host().replica, token, topic, 0));
+        final Host rewritten = new Host();
+        Checkpoint.resume(rewritten.replica, token, topic, 1);
+        assertThrows(IllegalStateException.class, () -> rewritten.append(request(0, 2)));
+    }
+
+    @Test
+    void shouldExtendATermByAStoredRenewalUnlessTheHostIsFarBehind() {
+        final Election election = new Election(HOST, 5 * SECOND, 0);
+        host.append(election.poll(0, true));
+        election.observe(host.lease, 0);
+        for (long nowNs = SECOND; nowNs < 13 * SECOND; nowNs += SECOND) {
+            assertEquals(0, election.activeTerm(nowNs));
+            election.onStored(election.poll(nowNs, true), 10 * SECOND, nowNs);
         }
-        assertEquals(new SnapshotTask.Trim(1, 40), host.task.trim());
-        assertFalse(host.replica.isSnapshotDue(1));
+        assertEquals(Records.NO_TERM, election.activeTerm(13 * SECOND));
+    }
+
+    @Test
+    void shouldGiveUpALeaseThatItClaimedBeforeItDeclined() {
+        final Election election = new Election(HOST, 5 * SECOND, 0);
+        host.append(election.poll(0, true));
+        election.mayLead(false);
+        election.observe(host.lease, 0);
+        assertEquals(Records.NO_TERM, election.activeTerm(0));
+        host.append(election.poll(SECOND, true));
+        assertEquals(0, host.lease.host());
     }
 
     @Test

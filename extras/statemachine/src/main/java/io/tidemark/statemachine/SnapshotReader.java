@@ -1,0 +1,83 @@
+package io.tidemark.statemachine;
+
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.RecordsLostException;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.statemachine.core.SnapshotScan;
+import io.tidemark.wire.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads the snapshots topic on one thread, and skips what is lost or corrupt. */
+final class SnapshotReader implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReader.class);
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    private final String name;
+    private final Runnable checkRunning;
+    private final TopicPartition partition;
+    private final Consumer consumer;
+    private final ArrayDeque<ConsumedRecord> fetched = new ArrayDeque<>();
+    private long end;
+
+    SnapshotReader(HostContext host, Runnable checkRunning) {
+        this.name = host.settings.name();
+        this.checkRunning = checkRunning;
+        this.partition = host.settings.snapshots();
+        this.consumer = host.client.consumer();
+    }
+
+    long startOf(TopicPartition either) {
+        return Objects.requireNonNull(consumer.beginningOffsets(List.of(either)).get(either));
+    }
+
+    /** Verifies the snapshots from an offset, or from the topic's start if that is higher, to its present end. */
+    SnapshotScan scan(long from) {
+        consumer.assign(List.of(partition));
+        end = Objects.requireNonNull(consumer.readBarrier(List.of(partition)).get(partition));
+        seek(Math.min(end, Math.max(from, startOf(partition))));
+        final SnapshotScan scan = new SnapshotScan();
+        for (ConsumedRecord record = next(); record != null; record = next()) {
+            scan.accept(record.offset(), record.value());
+        }
+        return scan;
+    }
+
+    void seek(long offset) {
+        fetched.clear();
+        consumer.seek(partition, offset);
+    }
+
+    /** Returns the next readable record, or null at the end of the last scan. */
+    @Nullable
+    ConsumedRecord next() {
+        while (fetched.isEmpty() && consumer.position(partition) < end) {
+            checkRunning.run();
+            try {
+                fetched.addAll(consumer.poll(POLL));
+            } catch (RecordsLostException e) {
+                LOG.warn("state machine {} skips lost chunks: {}", name, e.getMessage());
+                consumer.seek(partition, e.toOffset());
+            } catch (TidemarkException e) {
+                if (e.reason() != ErrorCode.CORRUPT_BATCH) {
+                    throw e;
+                }
+                LOG.warn("state machine {} skips a corrupt chunk: {}", name, e.getMessage());
+                consumer.seek(partition, consumer.position(partition) + 1);
+            }
+        }
+        return fetched.poll();
+    }
+
+    @Override
+    public void close() {
+        consumer.close();
+    }
+}
