@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-spring-boot-starter</artifactId>
   <name>Tidemark Spring Boot starter</name>
-  <description>Broker and client beans for Spring Boot 3 and 4</description>
+  <description>Broker, client and state machine beans for Spring Boot 3 and 4</description>
   <properties>
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
@@ -22,6 +22,10 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-replication</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-statemachine</artifactId>
     </dependency>
     <dependency>
       <!-- Used only if the host has Micrometer. -->
@@ -43,7 +47,7 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>
-    <!-- The host chooses the versions of Spring Boot and Micrometer. -->
+    <!-- The host chooses the versions of Spring Boot, Micrometer and Jackson. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-autoconfigure</artifactId>
@@ -84,7 +88,19 @@
       <!-- The compiler reads these annotations on Actuator's classes. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
-      <version>2.21</version>
+      <version>2.22</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>${jackson.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>3.1.5</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

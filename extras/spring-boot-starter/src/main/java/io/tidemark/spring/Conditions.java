@@ -47,6 +47,14 @@ final class Conditions {
         }
     }
 
+    /** Matches if the properties name a state machine. */
+    static final class MachineConfigured extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return outcome(properties(context).asksForMachine(), "a state machine needs tidemark.machine-name");
+        }
+    }
+
     /** Matches if there is one broker, or the properties configure a client. */
     static final class ClientConfigured extends SpringBootCondition {
         @Override

@@ -6,6 +6,9 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.statemachine.MachineStatus;
+import io.tidemark.statemachine.Replicated;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,9 +20,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
-/** The health of the broker or, without one, of the client's cluster. Uses no class of Actuator. Thread-safe. */
+/**
+ * The health of the broker or, without one, of the client's cluster, and of the state machines. Uses no class of
+ * Actuator. Thread-safe.
+ */
 final class HealthCheck {
     private static final long REPLY_WAIT_MS = 2000;
+    private static final List<String> WORST_FIRST = List.of("DOWN", "OUT_OF_SERVICE", "UNKNOWN", "UP");
 
     /** A status code of Actuator, and its details. */
     record Result(String status, Map<String, Object> details) {}
@@ -31,7 +38,42 @@ final class HealthCheck {
         this.client = client;
     }
 
-    static Supplier<Result> of(ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
+    static Supplier<Result> of(
+            ObjectProvider<Broker> brokers, ObjectProvider<Client> clients, ObjectProvider<Replicated<?, ?>> machines) {
+        Supplier<Result> base = of(brokers, clients);
+        return () -> withMachines(
+                base.get(), machines.stream().map(Replicated::status).toList());
+    }
+
+    private static Result withMachines(Result base, List<MachineStatus> machines) {
+        if (machines.isEmpty()) {
+            return base;
+        }
+        String worst = base.status();
+        List<Map<String, Object>> described = new ArrayList<>();
+        for (MachineStatus machine : machines) {
+            String status = switch (machine.state()) {
+                case READY -> "UP";
+                case STARTING, RESTORING, REPLAYING, UNAVAILABLE -> "OUT_OF_SERVICE";
+                case DIVERGED, STOPPED, CLOSED -> "DOWN";
+            };
+            worst = WORST_FIRST.indexOf(status) < WORST_FIRST.indexOf(worst) ? status : worst;
+            Map<String, Object> details = new LinkedHashMap<>();
+            details.put("name", machine.name());
+            details.put("state", machine.state().name());
+            details.put("reason", machine.reason());
+            details.put("lag", machine.lag());
+            details.put("leader", machine.isLeader());
+            details.put("snapshotOffset", machine.snapshots().lastOffset());
+            details.put("snapshotFailures", machine.snapshots().failures());
+            described.add(details);
+        }
+        Map<String, Object> details = new LinkedHashMap<>(base.details());
+        details.put("machines", described);
+        return new Result(worst, details);
+    }
+
+    private static Supplier<Result> of(ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
         Broker broker = brokers.getIfUnique();
         if (broker != null) {
             return () -> {

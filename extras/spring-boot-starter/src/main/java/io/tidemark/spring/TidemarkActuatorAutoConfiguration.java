@@ -3,6 +3,11 @@ package io.tidemark.spring;
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.micrometer.TidemarkMetrics;
+import io.tidemark.statemachine.Replicated;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -18,7 +23,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 
 /** Adds a health indicator and meters if the application has Actuator and Micrometer. */
-@AutoConfiguration(after = TidemarkAutoConfiguration.class)
+@AutoConfiguration(after = {TidemarkAutoConfiguration.class, TidemarkMachineAutoConfiguration.class})
 @Conditional(Conditions.Enabled.class)
 public final class TidemarkActuatorAutoConfiguration {
     private static final String HEALTH_ENABLED =
@@ -35,8 +40,10 @@ public final class TidemarkActuatorAutoConfiguration {
         @ConditionalOnBean(Client.class)
         @ConditionalOnMissingBean(name = "tidemarkHealthIndicator")
         org.springframework.boot.actuate.health.HealthIndicator tidemarkHealthIndicator(
-                ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
-            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients);
+                ObjectProvider<Broker> brokers,
+                ObjectProvider<Client> clients,
+                ObjectProvider<Replicated<?, ?>> machines) {
+            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return org.springframework.boot.actuate.health.Health.status(result.status())
@@ -54,8 +61,11 @@ public final class TidemarkActuatorAutoConfiguration {
         @Bean
         @ConditionalOnBean(Client.class)
         @ConditionalOnMissingBean(name = "tidemarkHealthIndicator")
-        HealthIndicator tidemarkHealthIndicator(ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
-            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients);
+        HealthIndicator tidemarkHealthIndicator(
+                ObjectProvider<Broker> brokers,
+                ObjectProvider<Client> clients,
+                ObjectProvider<Replicated<?, ?>> machines) {
+            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return Health.status(result.status())
@@ -82,6 +92,21 @@ public final class TidemarkActuatorAutoConfiguration {
         @ConditionalOnMissingBean(name = "tidemarkClientMetrics")
         TidemarkMetrics tidemarkClientMetrics(Client client) {
             return TidemarkMetrics.of(client, "default");
+        }
+
+        /** Leaves out a second host of one name, because the meters of both would have the same tags. */
+        @Bean
+        @ConditionalOnBean(Replicated.class)
+        @ConditionalOnMissingBean(name = "tidemarkMachineMetrics")
+        TidemarkMetrics tidemarkMachineMetrics(List<Replicated<?, ?>> machines) {
+            Map<String, Replicated<?, ?>> byName = new TreeMap<>();
+            machines.forEach(machine -> byName.putIfAbsent(machine.status().name(), machine));
+            return new TidemarkMetrics(
+                    () -> byName.values().stream()
+                            .flatMap(machine -> machine.metrics().stream())
+                            .toList(),
+                    List.of(),
+                    Duration.ofSeconds(5));
         }
     }
 }

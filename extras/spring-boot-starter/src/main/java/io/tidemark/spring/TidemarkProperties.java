@@ -80,6 +80,14 @@ final class TidemarkProperties {
         return isEnabled() && hasAny(Target.CLIENT);
     }
 
+    boolean asksForMachine() {
+        return isEnabled() && values.containsKey(PropertyNames.MACHINE_NAME);
+    }
+
+    String machineName() {
+        return value(PropertyNames.MACHINE_NAME).orElse("").strip();
+    }
+
     private boolean hasAny(Target target) {
         return values.keySet().stream().anyMatch(key -> key.target() == target);
     }

@@ -123,6 +123,9 @@ final class PackagingIT {
         for (String line : List.of(
                 "\"state\":\"RUNNING\"",
                 "\"name\":\"tidemark.broker.running\"",
+                "Receipt[sold=3]",
+                "\"state\":\"READY\"",
+                "\"name\":\"tidemark.machine.lag\"",
                 "listener received from @PostConstruct",
                 "request during shutdown: offset=1",
                 "sent from @PreDestroy: offset=2")) {
