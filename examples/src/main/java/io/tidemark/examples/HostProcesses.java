@@ -14,7 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
-/** Three {@link InventoryHost} processes on loopback, with the ids 1 to 3 and a temporary directory. Thread-safe. */
+/**
+ * Three {@link InventoryHost} processes on loopback, with the ids 1 to 3 and a temporary directory. Host 2 keeps its
+ * state in memory, and the others in SQLite. Thread-safe.
+ */
 final class HostProcesses implements AutoCloseable {
     static final int COUNT = 3;
 
@@ -26,9 +29,16 @@ final class HostProcesses implements AutoCloseable {
     private final Thread onExit = new Thread(this::killAll);
 
     HostProcesses() throws IOException {
-        int port = freePorts(3 * COUNT);
-        coordination = "zk+embedded://127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d/shop".formatted(port, port + 3, port + 6);
+        this(ensemble(freePorts(3 * COUNT)));
+    }
+
+    HostProcesses(String coordination) throws IOException {
+        this.coordination = coordination;
         Runtime.getRuntime().addShutdownHook(onExit);
+    }
+
+    private static String ensemble(int port) {
+        return "zk+embedded://127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d/shop".formatted(port, port + 3, port + 6);
     }
 
     /** Searches below the ports that the system gives to outgoing connections. */
@@ -58,13 +68,24 @@ final class HostProcesses implements AutoCloseable {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-Dlogback.configurationFile=logback.xml",
+                // SQLite's driver unpacks a library, which a killed process leaves behind.
+                "-Djava.io.tmpdir=" + directory,
                 "-cp",
                 System.getProperty("java.class.path"),
                 InventoryHost.class.getName(),
                 Integer.toString(id),
-                directory.resolve("host-" + id).toString(),
+                Files.createDirectories(directory.resolve("host-" + id))
+                        .resolve("broker")
+                        .toString(),
                 coordination);
+        if (id != 2) {
+            host.command().add(database(id).toString());
+        }
         processes.put(id, host.redirectError(ProcessBuilder.Redirect.INHERIT).start());
+    }
+
+    Path database(int id) {
+        return directory.resolve("host-" + id).resolve("inventory.db");
     }
 
     /** Returns a host's reply, or empty if the call failed or the host is down. Waits while it starts or is paused. */

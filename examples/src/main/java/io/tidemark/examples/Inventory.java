@@ -54,10 +54,10 @@ final class Inventory implements StateMachine<Inventory.Change, Inventory.Receip
     }
 
     /** Snapshots are frequent, so that a restarted host restores one even in this short run. */
-    Replicated<Change, Receipt> replicateOn(Broker broker) {
+    static Replicated<Change, Receipt> replicate(StateMachine<Change, Receipt> inventory, Broker broker) {
         return Replicated.builder("inventory", broker)
                 .snapshotEvery(50)
-                .start(this, json(Change.class), json(Receipt.class));
+                .start(inventory, json(Change.class), json(Receipt.class));
     }
 
     private static <T> Codec<T> json(Class<T> type) {

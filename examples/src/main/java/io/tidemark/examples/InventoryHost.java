@@ -8,13 +8,16 @@ import io.tidemark.examples.Inventory.Change;
 import io.tidemark.examples.Inventory.Receipt;
 import io.tidemark.statemachine.Replicated;
 import io.tidemark.statemachine.RequestId;
+import io.tidemark.statemachine.StateMachine;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
+import java.util.function.ToIntFunction;
 
 /**
  * One process of the inventory service: a broker with its ZooKeeper member, and the {@link Inventory}. In place of an
@@ -26,8 +29,8 @@ public final class InventoryHost {
 
     private InventoryHost() {}
 
-    /** Takes the broker id, the data directory and the coordination URI. */
-    public static void main(String[] args) throws IOException {
+    /** Takes the broker id, the data directory, the coordination URI and, to keep the state on disk, a file. */
+    public static void main(String[] args) throws IOException, SQLException {
         BrokerConfig config = BrokerConfig.builder()
                 .brokerId(Integer.parseInt(args[0]))
                 .dataDirectory(Path.of(args[1]))
@@ -37,18 +40,30 @@ public final class InventoryHost {
                 .sessionTtl(Duration.ofSeconds(3))
                 .brokerSilenceMax(Duration.ofSeconds(1))
                 .build();
-        Inventory inventory = new Inventory();
+        if (args.length > 3) {
+            try (StoredInventory inventory = new StoredInventory(Path.of(args[3]))) {
+                serve(config, inventory, inventory::left);
+            }
+        } else {
+            Inventory inventory = new Inventory();
+            serve(config, inventory, inventory::left);
+        }
+    }
+
+    private static void serve(BrokerConfig config, StateMachine<Change, Receipt> inventory, ToIntFunction<String> left)
+            throws IOException {
         try (Broker broker = Broker.start(config);
-                Replicated<Change, Receipt> node = inventory.replicateOn(broker);
+                Replicated<Change, Receipt> node = Inventory.replicate(inventory, broker);
                 Client client = broker.client()) {
             var requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-                System.out.println(reply(line.split(" ", -1), inventory, node, client));
+                System.out.println(reply(line.split(" ", -1), left, node, client));
             }
         }
     }
 
-    private static Object reply(String[] words, Inventory inventory, Replicated<Change, Receipt> node, Client client) {
+    private static Object reply(
+            String[] words, ToIntFunction<String> left, Replicated<Change, Receipt> node, Client client) {
         try {
             return switch (words[0]) {
                 case "id" -> node.newRequestId();
@@ -58,7 +73,7 @@ public final class InventoryHost {
                             node.submit(RequestId.parse(words[1]), change).join();
                     yield receipt.accepted() + " " + receipt.left();
                 }
-                case "left" -> node.read(() -> inventory.left(words[1])).join();
+                case "left" -> node.read(() -> left.applyAsInt(words[1])).join();
                 case "in-sync" ->
                     !client.admin()
                             .describeTopic("inventory.commands")
