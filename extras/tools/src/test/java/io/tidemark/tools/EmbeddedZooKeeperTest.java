@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClusterDescription;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.CoordinationServer;
@@ -73,6 +74,8 @@ class EmbeddedZooKeeperTest {
                 Broker plain = start(4, uri.replace("+embedded", ""))) {
             String brokers = "--brokers=" + plain.address();
             awaitVoting(3, member, plain);
+            // The command may ask either broker, and a broker starts without waiting for the election.
+            awaitController(member, plain);
             CommandRun healthy = CommandRun.of("cluster", "describe", "--check", brokers);
             assertEquals(0, healthy.exitCode(), healthy.describe());
             assertEquals(
@@ -150,6 +153,15 @@ class EmbeddedZooKeeperTest {
                                 == count
                         && (count == 0
                                 || members.stream().noneMatch(each -> each.state() == EnsembleMember.State.UNKNOWN));
+            });
+        }
+    }
+
+    private static void awaitController(Broker... brokers) {
+        for (Broker broker : brokers) {
+            Await.until(() -> "a controller", () -> {
+                ClusterDescription cluster = broker.client().admin().describeCluster();
+                return cluster.controller() >= 0 && cluster.brokers().size() == brokers.length;
             });
         }
     }
