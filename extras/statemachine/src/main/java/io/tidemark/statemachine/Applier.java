@@ -163,6 +163,8 @@ final class Applier implements Runnable, Replica.Events {
         if (!context.ready) {
             readyOffset = Objects.requireNonNull(
                     consumer.readBarrier(List.of(commands)).get(commands));
+            context.sizeLimit.refresh(context.client.admin());
+            context.sizeLimit.requirePossible();
             readyOffsetNs = System.nanoTime();
             host.monitor.onEndOffset(readyOffset);
         }
@@ -191,8 +193,6 @@ final class Applier implements Runnable, Replica.Events {
             ensure(settings.snapshots().topic());
             topicId = ensure(commands).topicId();
             setQuorumIfDue();
-            context.sizeLimit.refresh(context.client.admin());
-            context.sizeLimit.requirePossible();
             context.topicId = topicId;
         } else if (!topicId.equals(
                 context.client.admin().describeTopic(commands).topicId())) {

@@ -1,9 +1,9 @@
 package io.tidemark.statemachine;
 
 import io.tidemark.client.Admin;
-import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,25 +29,31 @@ final class SizeLimit {
         return share;
     }
 
-    /** Keeps the last value if the broker does not tell. Blocks. */
+    /** Blocks. Throws only an exception that is worth a retry, and otherwise keeps the last value. */
     void refresh(Admin admin) {
         try {
             if (!isDenied && System.nanoTime() - askedNs >= INTERVAL_NS) {
-                askedNs = System.nanoTime();
-                final int leader = admin.describeTopic(settings.commands().topic())
-                        .partitions()
-                        .get(0)
-                        .leader();
-                final long limit = admin.brokerCounters(leader).getOrDefault(KEY, -1L);
+                final long limit = admin.brokerCounters(leader(admin)).getOrDefault(KEY, -1L);
                 total = limit < 0 ? Long.MAX_VALUE : limit;
+                askedNs = System.nanoTime();
             }
             share = total == Long.MAX_VALUE ? total : total / Math.max(1, machines(admin.listTopics()));
-        } catch (ClientClosedException e) {
-            throw e;
-        } catch (TidemarkException | IllegalArgumentException e) {
-            isDenied = e instanceof AuthorizationException;
+        } catch (TidemarkException e) {
+            if (e.retriable() || e instanceof ClientClosedException) {
+                throw e;
+            }
+            isDenied = e.reason() == ErrorCode.AUTHORIZATION_FAILED;
             LOG.debug("state machine {} cannot ask for {}", settings.name(), KEY, e);
         }
+    }
+
+    private int leader(Admin admin) {
+        final String topic = settings.commands().topic();
+        final int leader = admin.describeTopic(topic).partitions().get(0).leader();
+        if (leader < 0) {
+            throw new TidemarkException(ErrorCode.NOT_LEADER, "the topic has no leader: topic=" + topic, null);
+        }
+        return leader;
     }
 
     private static long machines(List<String> topics) {

@@ -44,6 +44,8 @@ final class SnapshotUpload {
     /** Writes the records, creating the topic again if it was deleted, and returns its id. */
     UUID write(SnapshotTask task) throws IOException {
         final TopicDescription topic = Topics.ensure(admin, settings.snapshots().topic(), settings);
+        // Another client may have created it again, with retention.
+        Topics.check(topic, settings);
         final Producer producer = host.client.producer(
                 ProducerConfig.builder().bufferBytes(BUFFER_BYTES).build());
         try {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class Submissions<R> {
     private final Window window;
     private final CallRing<Pending> ring = new CallRing<>(PENDING_MAX);
     private @Nullable TidemarkException rejection;
+    private @Nullable CountDownLatch waiting;
 
     /** Whether a command waits to be sent, so that later ones must wait too. */
     private volatile boolean backlog = true;
@@ -126,40 +128,46 @@ final class Submissions<R> {
         return add(new Pending(id, term, command, 0));
     }
 
-    private synchronized CompletableFuture<R> add(Pending pending) {
-        final TidemarkException failure = awaitRoom(pending);
-        if (failure != null) {
-            return CompletableFuture.failedFuture(failure);
+    private CompletableFuture<R> add(Pending pending) {
+        for (long nowNs = pending.calledNs; ; nowNs = System.nanoTime()) {
+            final CountDownLatch removal;
+            synchronized (this) {
+                final int size = ring.size();
+                if (rejection != null) {
+                    return CompletableFuture.failedFuture(rejection);
+                }
+                if (!isFull(size, pending) && !isAhead(size, nowNs)) {
+                    return enqueue(pending, nowNs);
+                }
+                if (!mayWait() || nowNs - pending.calledNs >= timeoutNs) {
+                    return CompletableFuture.failedFuture(
+                            new BackPressureException("too many commands are pending: commands=" + size + ", bytes="
+                                    + ring.bytes() + ", " + host.describe()));
+                }
+                // Not for each command, or a caller would be woken to submit just one.
+                removal = removalOf(ring.firstSequence() + size / 8);
+            }
+            await(removal, STALL_NS / 4);
         }
-        final long nowNs = pending.deadlineNs - timeoutNs;
+    }
+
+    private CompletableFuture<R> enqueue(Pending pending, long nowNs) {
         final boolean sendsNow = !backlog;
+        pending.deadlineNs = nowNs + timeoutNs;
         pending.sequence = ring.nextSequence();
         if (sendsNow) {
             window.onSent(pending.sequence, (int) (pending.sequence - ring.firstSequence()) + 1, nowNs);
         }
         ring.add(pending, pending.command.length);
-        if (sendsNow) {
-            send(pending, nowNs);
+        try {
+            if (sendsNow) {
+                send(pending, nowNs);
+            }
+        } catch (StackOverflowError e) {
+            // There was no stack for the call, and the timer repeats it.
+            backlog = true;
         }
         return pending.future;
-    }
-
-    private @Nullable TidemarkException awaitRoom(Pending pending) {
-        for (long nowNs = pending.calledNs; rejection == null; ) {
-            final int size = ring.size();
-            if (!isFull(size, pending) && !isAhead(size, nowNs)) {
-                break;
-            }
-            if (!mayWait() || nowNs - pending.calledNs >= timeoutNs) {
-                return new BackPressureException("too many commands are pending: commands=" + size + ", bytes="
-                        + ring.bytes() + ", " + host.describe());
-            }
-            // Not for each command, or a caller would be woken to submit just one.
-            awaitRemoval(ring.firstSequence() + size / 8, STALL_NS / 4);
-            nowNs = System.nanoTime();
-            pending.deadlineNs = nowNs + timeoutNs;
-        }
-        return rejection;
     }
 
     private boolean isFull(int size, Pending pending) {
@@ -183,13 +191,29 @@ final class Submissions<R> {
         return !host.isHostThread.getAsBoolean() && !Thread.currentThread().isInterrupted();
     }
 
-    /** Waits until a command or a later one is removed, but may return earlier. */
-    private void awaitRemoval(long sequence, long durationNs) {
+    /** Returns a latch that opens when a command or a later one is removed, or earlier. */
+    private synchronized CountDownLatch removalOf(long sequence) {
+        final CountDownLatch latch = waiting == null ? new CountDownLatch(1) : waiting;
+        waiting = latch;
         wakeSequence = Math.min(wakeSequence, sequence);
+        if (ring.size() == 0 ? !host.isLogFull : ring.firstSequence() > sequence) {
+            wake();
+        }
+        return latch;
+    }
+
+    private synchronized void wake() {
+        wakeSequence = Long.MAX_VALUE;
+        if (waiting != null) {
+            waiting.countDown();
+            waiting = null;
+        }
+    }
+
+    /** Runs outside the monitor, where a virtual thread releases its carrier. */
+    private static void await(CountDownLatch removal, long durationNs) {
         try {
-            if (ring.size() == 0 ? host.isLogFull : ring.firstSequence() <= sequence) {
-                TimeUnit.NANOSECONDS.timedWait(this, durationNs);
-            }
+            final boolean unused = removal.await(durationNs, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -361,12 +385,17 @@ final class Submissions<R> {
     void close(TidemarkException reason, long deadlineNs) {
         synchronized (this) {
             rejection = reason;
-            notifyAll();
-            while (ring.size() > 0
-                    && deadlineNs - System.nanoTime() > 0
-                    && !Thread.currentThread().isInterrupted()) {
-                awaitRemoval(ring.firstSequence(), deadlineNs - System.nanoTime());
+            wake();
+        }
+        while (deadlineNs - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+            final CountDownLatch removal;
+            synchronized (this) {
+                if (ring.size() == 0) {
+                    break;
+                }
+                removal = removalOf(ring.firstSequence());
             }
+            await(removal, deadlineNs - System.nanoTime());
         }
         Persistently.forEach(pending -> pending.fail(reason), removeUntil(host.deadlineNs(), Long.MAX_VALUE));
     }
@@ -399,10 +428,7 @@ final class Submissions<R> {
         }
         window.onRemoved(pending.sequence);
         if (pending.sequence >= wakeSequence) {
-            synchronized (this) {
-                wakeSequence = Long.MAX_VALUE;
-                notifyAll();
-            }
+            wake();
         }
         return true;
     }

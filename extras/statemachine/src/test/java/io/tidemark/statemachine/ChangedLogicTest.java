@@ -46,9 +46,8 @@ class ChangedLogicTest extends OneBroker {
             first.submit(5L).join();
         }
         final var changed = start(new Doubling());
-        changed.ready().join();
 
-        assertEquals(State.DIVERGED, changed.status().state());
+        awaitState(changed, State.DIVERGED);
         assertTrue(failure(IllegalStateException.class, changed.snapshot())
                 .getMessage()
                 .contains("differ"));

@@ -4,6 +4,7 @@ import static io.tidemark.statemachine.Cluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.NewTopic;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,12 @@ class SlowApplicationTest extends OneBroker {
             return super.apply(offset, timeMs, command);
         }
     };
+
+    /** A slow disk must not use up the short timeouts. */
+    @Override
+    Replicated.Builder builder() {
+        return super.builder().durability(NewTopic.Durability.REPLICATED);
+    }
 
     @AfterEach
     void openGate() {
@@ -50,6 +57,7 @@ class SlowApplicationTest extends OneBroker {
     void shouldNotTimeOutStoredCommandsWhileItApplies() {
         final Duration timeout = Duration.ofSeconds(4);
         final var host = start(gated, builder().timeout(timeout));
+        host.ready().join();
         // A query submits without waiting.
         final List<CompletableFuture<Long>> calls = host.read(() ->
                         IntStream.range(0, 5000).mapToObj(i -> host.submit(1L)).toList())

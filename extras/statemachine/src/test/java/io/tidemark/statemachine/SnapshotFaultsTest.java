@@ -60,6 +60,19 @@ class SnapshotFaultsTest extends OneBroker {
     }
 
     @Test
+    void shouldWriteNoSnapshotToATopicWithRetention() {
+        final var host = startWithTwoSnapshots();
+        client.admin().alterTopic(SNAPSHOTS, Map.of("cleanup.policy", "delete"));
+        await(
+                "the change",
+                () -> client.admin().describeTopic(SNAPSHOTS).settings().containsValue("delete"));
+
+        assertTrue(failure(IllegalStateException.class, host.snapshot())
+                .getMessage()
+                .contains("policy=delete"));
+    }
+
+    @Test
     void shouldWriteASnapshotForAHostThatFindsNone() {
         final var running = startWithTwoSnapshots();
         final long lost = running.appliedOffset();
