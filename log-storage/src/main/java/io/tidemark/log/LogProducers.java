@@ -35,7 +35,7 @@ public final class LogProducers {
     }
 
     /**
-     * Replays the producer batches in the snapshot, then those after it. Control batches are skipped.
+     * Replays the producer batches and markers in the snapshot, then those after it.
      *
      * @return the offset from which the log was read
      * @throws StorageException if a read fails or the log is corrupt
@@ -43,7 +43,14 @@ public final class LogProducers {
     public long replay(ProducerHandler handler) {
         final long from = replaySnapshot(handler);
         reader.forEachBatch(from, Long.MAX_VALUE, batch -> {
-            if (batch.producerId() >= 0 && !batch.isControl()) {
+            final TransactionMarker marker = TransactionMarker.of(batch);
+            if (marker != null) {
+                handler.onMarker(marker.producerId(), marker.producerEpoch(), marker.number());
+            } else if (batch.producerId() >= 0 && !batch.isControl()) {
+                if (batch.isTransactional() && batch.recordCount() > 0) {
+                    handler.onTransactionalBatch(
+                            batch.producerId(), batch.producerEpoch(), batch.baseOffset(), batch.maxTimestamp());
+                }
                 handler.onBatch(
                         batch.producerId(),
                         batch.producerEpoch(),

@@ -88,6 +88,16 @@ public final class LogSlice implements AutoCloseable {
         lease.close();
     }
 
+    /**
+     * Drops the batches at the end of the slice.
+     *
+     * @param length the total size of the batches to keep
+     * @param nextOffset the offset after the last of them
+     */
+    public void shorten(int length, long nextOffset) {
+        lease.shorten(length, nextOffset);
+    }
+
     SliceLease lease() {
         return lease;
     }

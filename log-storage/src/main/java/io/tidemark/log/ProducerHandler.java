@@ -14,4 +14,10 @@ public interface ProducerHandler {
      * @param timestamp the maximum timestamp, milliseconds since the Unix epoch, -1 when there is none
      */
     void onBatch(long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp);
+
+    /** Called for a batch with records of a transaction, which is open until the producer's next marker. */
+    default void onTransactionalBatch(long producerId, short epoch, long baseOffset, long timestamp) {}
+
+    /** Called for a {@link TransactionMarker}, with its number. */
+    default void onMarker(long producerId, short epoch, int number) {}
 }

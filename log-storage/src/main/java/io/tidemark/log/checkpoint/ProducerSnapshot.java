@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * a producer last, which is the one that counts for Kafka. Two logs that have the same batch at the same offset in the
  * same epoch have the same batches before it, so the last 8 bytes prove the rest: Kafka does not read them.
  *
+ * <p>An entry with the last offset -1 is no batch. It has an open transaction, or the number of a last marker.
+ *
  * <p>Immutable.
  */
 public final class ProducerSnapshot {
@@ -53,14 +55,40 @@ public final class ProducerSnapshot {
         @Override
         public void onBatch(
                 long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp) {
-            if (bytes.remaining() < ENTRY_BYTES + PROOF_BYTES) {
-                bytes = ByteBuffer.allocate(bytes.capacity() * 2).put(bytes.flip());
-            }
             final int offsetDelta = (int) (nextOffset - 1 - baseOffset);
-            bytes.putLong(producerId).putShort(epoch);
+            beginEntry(producerId, epoch);
             bytes.putInt((baseSequence + offsetDelta) & Integer.MAX_VALUE);
             bytes.putLong(nextOffset - 1).putInt(offsetDelta);
             bytes.putLong(timestamp).putInt(NONE).putLong(NONE);
+        }
+
+        @Override
+        public void onTransactionalBatch(long producerId, short epoch, long baseOffset, long timestamp) {
+            beginEntry(producerId, epoch);
+            bytes.putInt(NONE)
+                    .putLong(NONE)
+                    .putInt(0)
+                    .putLong(timestamp)
+                    .putInt(NONE)
+                    .putLong(baseOffset);
+        }
+
+        @Override
+        public void onMarker(long producerId, short epoch, int number) {
+            beginEntry(producerId, epoch);
+            bytes.putInt(NONE)
+                    .putLong(NONE)
+                    .putInt(0)
+                    .putLong(NONE)
+                    .putInt(number)
+                    .putLong(NONE);
+        }
+
+        private void beginEntry(long producerId, short epoch) {
+            if (bytes.remaining() < ENTRY_BYTES + PROOF_BYTES) {
+                bytes = ByteBuffer.allocate(bytes.capacity() * 2).put(bytes.flip());
+            }
+            bytes.putLong(producerId).putShort(epoch);
             count++;
         }
 
@@ -120,6 +148,11 @@ public final class ProducerSnapshot {
                         lastOffset - offsetDelta,
                         lastOffset + 1,
                         bytes.getLong(at + 26));
+            } else if (bytes.getLong(at + 38) >= 0) {
+                handler.onTransactionalBatch(
+                        bytes.getLong(at), bytes.getShort(at + 8), bytes.getLong(at + 38), bytes.getLong(at + 26));
+            } else if (bytes.getInt(at + 34) >= 0) {
+                handler.onMarker(bytes.getLong(at), bytes.getShort(at + 8), bytes.getInt(at + 34));
             }
         }
     }

@@ -185,6 +185,7 @@ public final class CompactionPass {
                 group.add(view.segment(i));
             }
         }
+        filter.beginGroup();
         begin(0);
         return true;
     }
@@ -272,6 +273,7 @@ public final class CompactionPass {
         }
         output = new CleanedSegment(
                 context.files(), context.reserve(), base, settings.config().segmentBytes());
+        filter.rewindGroup();
         begin(0);
     }
 

@@ -100,23 +100,6 @@ public final class SharedRecordStreams {
         }
     }
 
-    /** Returns the first bytes of the first record's key, fewer if it is shorter or absent. */
-    public static byte[] firstKey(DirectBuffer batch, int index, int size, int bytesMax) {
-        if (BatchDescriptor.recordCount(batch, index) == 0) {
-            return new byte[0];
-        }
-        final RecordStream stream = acquire();
-        try {
-            stream.open(batch, index, size);
-            requireValid(stream.skimWithKey(), stream, BatchDescriptor.baseOffset(batch, index));
-            final byte[] key = new byte[Math.max(0, Math.min(bytesMax, stream.keyLength()))];
-            stream.keyBuffer().getBytes(stream.keyIndex(), key);
-            return key;
-        } finally {
-            release(stream);
-        }
-    }
-
     private static void requireValid(BatchDefect ofRecord, RecordStream stream, long baseOffset) {
         final BatchDefect defect = stream.orLeftInBatch(ofRecord);
         if (defect != BatchDefect.NONE) {

@@ -1,6 +1,7 @@
 package io.tidemark.log.compaction;
 
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.TransactionMarker;
 import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.format.RecordFields;
@@ -20,7 +21,7 @@ public final class RecordFilter {
         REMOVE
     }
 
-    /** The state of a Kafka transaction. */
+    /** The state of a transaction. */
     public enum Outcome {
         COMMITTED,
         ABORTED,
@@ -29,6 +30,7 @@ public final class RecordFilter {
 
     private final KeyMap keys;
     private final RecentBatches recent = new RecentBatches();
+    private final NeededMarkers markers = new NeededMarkers();
     private final BufferSizes buffers = new BufferSizes();
     private final Function<RecordBatch, Outcome> outcomes;
     private final long startOffset;
@@ -76,8 +78,11 @@ public final class RecordFilter {
         if (batch.producerId() >= 0 && batch.baseSequence() >= 0) {
             recent.add(batch.producerId(), batch.baseOffset());
         }
+        if (batch.isControl()) {
+            markers.onScanned(batch.producerId(), batch.baseOffset());
+        }
         buffers.add(batch);
-        keys.leaveRoomFor(buffers.bytes(recent.producerCount()));
+        keys.leaveRoomFor(buffers.bytes(recent.producerCount() + markers.producerCount()));
         if (dirtyFrom < endOffset && batch.lastOffset() >= dirtyFrom && !batch.isControl() && hasRecords(batch)) {
             mapKeys(reader, batch.baseOffset());
         }
@@ -139,8 +144,11 @@ public final class RecordFilter {
     public Verdict filter(BatchReader reader, boolean endsSegment, BatchRewriter selected) {
         final RecordBatch batch = reader.batch();
         final long baseOffset = batch.baseOffset();
-        if (baseOffset >= endOffset || batch.isControl()) {
+        if (baseOffset >= endOffset) {
             return Verdict.COPY;
+        }
+        if (batch.isControl()) {
+            return filterControl(batch, endsSegment || epochStarts.contains(baseOffset));
         }
         selected.clear();
         final boolean isLost = LostBatch.is(batch.buffer(), batch.index());
@@ -160,6 +168,9 @@ public final class RecordFilter {
                 }
             }
         }
+        if (selected.count() > 0 && batch.isTransactional()) {
+            markers.onRecordsKept(batch.producerId());
+        }
         if (selected.count() == 0
                 && !endsSegment
                 && !epochStarts.contains(baseOffset)
@@ -167,6 +178,29 @@ public final class RecordFilter {
             return Verdict.REMOVE;
         }
         return selected.count() == batch.recordCount() && !isLost ? Verdict.COPY : Verdict.REWRITE;
+    }
+
+    /** A marker that is not needed goes like a tombstone, because a replica may still have its records. */
+    private Verdict filterControl(RecordBatch batch, boolean mustStay) {
+        final long offset = batch.baseOffset();
+        if (TransactionMarker.of(batch) == null || markers.isNeeded(batch.producerId(), offset) || mustStay) {
+            return Verdict.COPY;
+        }
+        if (offset < tombstonesBelow) {
+            return Verdict.REMOVE;
+        }
+        firstTombstone = Math.min(firstTombstone, offset);
+        return Verdict.COPY;
+    }
+
+    /** Marks the position to which {@link #rewindGroup} returns. */
+    public void beginGroup() {
+        markers.beginGroup();
+    }
+
+    /** Prepares to filter the batches since {@link #beginGroup} again. */
+    public void rewindGroup() {
+        markers.rewindGroup();
     }
 
     private boolean keeps(RecordStream records, long baseOffset) {

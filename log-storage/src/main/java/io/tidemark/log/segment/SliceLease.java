@@ -146,4 +146,9 @@ public final class SliceLease implements AutoCloseable {
             }
         }
     }
+
+    public void shorten(int bytes, long endOffset) {
+        length = Objects.checkIndex(bytes, length + 1);
+        nextOffset = endOffset;
+    }
 }
