@@ -21,7 +21,6 @@ import io.tidemark.log.thread.Runner;
 import io.tidemark.log.thread.Workers;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
-import io.tidemark.pipeline.LaneProxy;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.IdleYield;
@@ -139,18 +138,18 @@ final class BrokerLifecycle {
         }
         created.attachLanes();
         if (kafkaProvider != null) {
-            List<LaneProxy> proxies =
-                    created.lanes().stream().map(LaneAgent::proxy).toList();
+
             kafka = kafkaProvider.create(new ProtocolListener.Context(
                     config,
                     dependencies.transports(),
                     limits,
                     security,
-                    proxies,
+                    created.lanes().stream().map(LaneAgent::proxy).toList(),
                     monitor::state,
                     conductor::image,
                     metrics()::replicaSizes,
-                    nanoClock));
+                    nanoClock,
+                    dependencies.epochClock()));
             startKafka(kafka, conductor, deadlineNs);
         }
         conductorThread = startAgent(

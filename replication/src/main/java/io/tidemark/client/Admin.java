@@ -351,4 +351,28 @@ public interface Admin {
     default void deleteConsumerGroup(String groupId) {
         throw Unimplemented.method(Admin.class, "deleteConsumerGroup", this);
     }
+
+    /** Returns the transactional ids that the brokers remember, in order, without their partitions. */
+    default List<TransactionDescription> listTransactions() {
+        throw Unimplemented.method(Admin.class, "listTransactions", this);
+    }
+
+    /**
+     * Describes the last transaction of an id.
+     *
+     * @throws TidemarkException with the reason {@code UNKNOWN_TRANSACTIONAL_ID}
+     */
+    default TransactionDescription describeTransaction(String transactionalId) {
+        throw Unimplemented.method(Admin.class, "describeTransaction", this);
+    }
+
+    /**
+     * Aborts the open transaction of an id in all its partitions, as its timeout would.
+     *
+     * @throws TidemarkException with the reason {@code UNKNOWN_TRANSACTIONAL_ID}, or {@code INVALID_TRANSACTION_STATE}
+     *     if the last transaction is committed or there has been none
+     */
+    default void abortTransaction(String transactionalId) {
+        throw Unimplemented.method(Admin.class, "abortTransaction", this);
+    }
 }

@@ -36,13 +36,16 @@ final class ClientKeys {
     /** Kafka's keys that are spelled almost like one above. */
     private static final Set<String> NOT_TYPOS = Set.of("fetch.min.bytes");
 
+    /** Earlier releases accepted keys that are spelled almost like these. */
+    private static final Set<String> LATER = Set.of("isolation.level", "transactional.id", "transaction.timeout.ms");
+
     private static final Set<String> KNOWN = known();
 
     private ClientKeys() {}
 
     /** Returns the key and its older names. */
     static List<String> namesOf(String key) {
-        if (!KNOWN.contains(key)) {
+        if (!KNOWN.contains(key) && !LATER.contains(key)) {
             throw new IllegalStateException("undeclared key: key=" + key);
         }
         return NAMES.stream().filter(names -> names.contains(key)).findFirst().orElse(List.of(key));
@@ -53,9 +56,7 @@ final class ClientKeys {
         final List<String> problems = new ArrayList<>();
         for (String key : unread(values)) {
             final String value = values.getOrDefault(key, "");
-            if (key.equals("transactional.id") && !value.isEmpty()) {
-                problems.add("transactions are not supported: key=" + key);
-            } else if (ConfigKeys.isSecurity(key)
+            if (ConfigKeys.isSecurity(key)
                     || (!NOT_TYPOS.contains(key)
                             && Spelling.nearest(key, KNOWN, TYPO_EDITS_MAX).isPresent())) {
                 problems.add(ConfigKeys.unknown(key, value, KNOWN));
@@ -74,7 +75,9 @@ final class ClientKeys {
     }
 
     private static List<String> unread(Map<String, String> values) {
-        return values.keySet().stream().filter(key -> !KNOWN.contains(key)).toList();
+        return values.keySet().stream()
+                .filter(key -> !KNOWN.contains(key) && !LATER.contains(key))
+                .toList();
     }
 
     private static Set<String> known() {

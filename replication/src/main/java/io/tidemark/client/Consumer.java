@@ -189,7 +189,7 @@ public interface Consumer extends AutoCloseable {
         throw Unimplemented.method(Consumer.class, "seekToBeginning", this);
     }
 
-    /** Seeks to the high watermark of each assigned partition, as of some point during this call. */
+    /** Seeks to the {@linkplain #endOffsets end} of each assigned partition, as of some point during this call. */
     void seekToEnd();
 
     /**
@@ -197,6 +197,19 @@ public interface Consumer extends AutoCloseable {
      */
     default void seekToEnd(Collection<TopicPartition> partitions) {
         throw Unimplemented.method(Consumer.class, "seekToEnd", this);
+    }
+
+    /**
+     * Seeks each assigned partition to the group's committed offset, or without one to where the reset policy starts. A
+     * partition whose offset is in an open transaction waits for its outcome.
+     */
+    default void seekToCommitted() {
+        throw Unimplemented.method(Consumer.class, "seekToCommitted", this);
+    }
+
+    /** Returns the positions that are known, for {@link Producer#sendOffsets}. Needs a group id. Does not block. */
+    default GroupPositions groupPositions() {
+        throw Unimplemented.method(Consumer.class, "groupPositions", this);
     }
 
     /**

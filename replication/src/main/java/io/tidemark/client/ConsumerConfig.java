@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.text.LogText;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -7,8 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The immutable configuration of a {@link Consumer}. Create one with {@link #builder()} or {@link #from(Properties)}.
@@ -31,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param autoCommitInterval the time between automatic commits; default 5 s
  * @param readFrom the replica to read from; default {@link ReadFrom#LEADER}
  * @param clientRack the rack that {@link ReadFrom#NEAREST} prefers; default: that of the embedded broker, if any
+ * @param isolationLevel which records of transactions are read; default {@link IsolationLevel#READ_UNCOMMITTED}
  */
 public record ConsumerConfig(
         int fetchMaxBytes,
@@ -46,7 +50,8 @@ public record ConsumerConfig(
         boolean enableAutoCommit,
         Duration autoCommitInterval,
         ReadFrom readFrom,
-        @Nullable String clientRack) {
+        @Nullable String clientRack,
+        IsolationLevel isolationLevel) {
     private static final int NAME_BYTES_MAX = 255;
     private static final int GROUP_POLL_RECORDS = 500;
     private static final ConsumerConfig DEFAULTS = builder().build();
@@ -99,6 +104,40 @@ public record ConsumerConfig(
                 null);
     }
 
+    /** Creates a configuration that reads uncommitted records. */
+    public ConsumerConfig(
+            int fetchMaxBytes,
+            Duration fetchMaxWait,
+            int maxPollRecords,
+            OffsetReset autoOffsetReset,
+            boolean readInPlace,
+            @Nullable String groupId,
+            @Nullable String groupInstanceId,
+            Duration sessionTimeout,
+            Duration heartbeatInterval,
+            Duration maxPollInterval,
+            boolean enableAutoCommit,
+            Duration autoCommitInterval,
+            ReadFrom readFrom,
+            @Nullable String clientRack) {
+        this(
+                fetchMaxBytes,
+                fetchMaxWait,
+                maxPollRecords,
+                autoOffsetReset,
+                readInPlace,
+                groupId,
+                groupInstanceId,
+                sessionTimeout,
+                heartbeatInterval,
+                maxPollInterval,
+                enableAutoCommit,
+                autoCommitInterval,
+                readFrom,
+                clientRack,
+                IsolationLevel.READ_UNCOMMITTED);
+    }
+
     /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();
@@ -123,7 +162,8 @@ public record ConsumerConfig(
                 .enableAutoCommit(enableAutoCommit)
                 .autoCommitInterval(autoCommitInterval)
                 .readFrom(readFrom)
-                .clientRack(clientRack);
+                .clientRack(clientRack)
+                .isolationLevel(isolationLevel);
     }
 
     /** A member must process the records of a poll within {@code maxPollInterval}. */
@@ -160,7 +200,23 @@ public record ConsumerConfig(
         source.millis("auto.commit.interval.ms", builder::autoCommitInterval);
         source.choice("read.from", Map.of("leader", ReadFrom.LEADER, "nearest", ReadFrom.NEAREST), builder::readFrom);
         source.text("client.rack", text -> builder.clientRack(text.isEmpty() ? null : text));
+        source.text("isolation.level", text -> builder.isolationLevel(isolationLevelOf(text)));
         return builder.build(source.problems());
+    }
+
+    /** Earlier releases ignored the key, so no value is rejected. A misspelled one must not expose aborted records. */
+    private static IsolationLevel isolationLevelOf(String text) {
+        if (text.isEmpty() || text.equalsIgnoreCase("read_uncommitted")) {
+            return IsolationLevel.READ_UNCOMMITTED;
+        }
+        if (!text.equalsIgnoreCase("read_committed")) {
+            LoggerFactory.getLogger(ConsumerConfig.class)
+                    .warn(
+                            "using read_committed for an unknown value: isolation.level={};"
+                                    + " write read_committed or read_uncommitted",
+                            LogText.escape(text));
+        }
+        return IsolationLevel.READ_COMMITTED;
     }
 
     /** Builds the configuration. Not thread-safe. */
@@ -179,6 +235,7 @@ public record ConsumerConfig(
         private Duration autoCommitInterval = Duration.ofSeconds(5);
         private ReadFrom readFrom = ReadFrom.LEADER;
         private @Nullable String clientRack;
+        private IsolationLevel isolationLevel = IsolationLevel.READ_UNCOMMITTED;
 
         private Builder() {}
 
@@ -292,6 +349,12 @@ public record ConsumerConfig(
             return this;
         }
 
+        /** Sets which records of transactions are read; default {@link IsolationLevel#READ_UNCOMMITTED}. */
+        public Builder isolationLevel(IsolationLevel value) {
+            isolationLevel = Objects.requireNonNull(value, "isolationLevel");
+            return this;
+        }
+
         /**
          * Validates the values and returns the configuration.
          *
@@ -336,7 +399,8 @@ public record ConsumerConfig(
                     enableAutoCommit,
                     autoCommitInterval,
                     readFrom,
-                    clientRack);
+                    clientRack,
+                    isolationLevel);
         }
 
         private void checkGroup(List<String> problems) {

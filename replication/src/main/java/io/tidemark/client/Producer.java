@@ -460,4 +460,49 @@ public interface Producer extends AutoCloseable {
             String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
         throw Unimplemented.method(Producer.class, "appendIf", this);
     }
+
+    /**
+     * Begins a transaction, to which all sends belong until it ends. A producer with a {@link
+     * ProducerConfig#transactionalId()} can send only in a transaction.
+     *
+     * <p>The methods for transactions block for up to {@link ProducerConfig#blockTimeout()}, and must not be called
+     * from a callback. Each can throw {@link ProducerFencedException}, after which the producer can only be closed.
+     * After any other {@link TidemarkException}, call {@link #abortTransaction()}.
+     *
+     * @throws IllegalStateException if the producer has no transactional id, or has not ended its last transaction
+     */
+    default void beginTransaction() {
+        throw Unimplemented.method(Producer.class, "beginTransaction", this);
+    }
+
+    /**
+     * Makes a consumer's positions part of the transaction. Its group gets them if the transaction commits.
+     *
+     * @param positions from {@link Consumer#groupPositions()}
+     * @throws CommitFailedException if the consumer has lost the assignment under which it read the records
+     */
+    default void sendOffsets(GroupPositions positions) {
+        throw Unimplemented.method(Producer.class, "sendOffsets", this);
+    }
+
+    /**
+     * Waits for the transaction's sends and commits it. It fails if any of them has. Consumers see the records shortly
+     * after this returns.
+     *
+     * @throws TidemarkException if the transaction is not known to be committed. If its {@link
+     *     TidemarkException#outcomeUnknown() outcome is unknown}, the call can be repeated
+     */
+    default void commitTransaction() {
+        throw Unimplemented.method(Producer.class, "commitTransaction", this);
+    }
+
+    /**
+     * Aborts the transaction, and fails its incomplete sends. Closing the producer does so too. A consumer whose
+     * records were processed in it must then {@link Consumer#seekToCommitted() read them again}.
+     *
+     * @throws IllegalStateException if the last transaction is committed, as it may be after an unknown outcome
+     */
+    default void abortTransaction() {
+        throw Unimplemented.method(Producer.class, "abortTransaction", this);
+    }
 }

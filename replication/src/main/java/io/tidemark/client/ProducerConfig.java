@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.log.Compression;
+import io.tidemark.wire.TransactionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param partitioner selects partitions in place of the key's hash and round-robin; default null
  * @param batchGrowth whether a partition with a backlog gets batches of up to 16 times {@code batchBytes}; true
  *     unless {@link Builder#batchBytes} was called
+ * @param transactionalId the name under which the producer runs transactions. Opening a producer fences the earlier
+ *     ones of that name, and aborts their open transaction; default: none
+ * @param transactionTimeout the time after which the brokers abort an open transaction; default 60 s
  */
 public record ProducerConfig(
         Acks acks,
@@ -39,7 +43,11 @@ public record ProducerConfig(
         Compression compression,
         int retries,
         @Nullable Partitioner partitioner,
-        boolean batchGrowth) {
+        boolean batchGrowth,
+        @Nullable String transactionalId,
+        Duration transactionTimeout) {
+    private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(60);
+
     /** Rejects null values. {@link Builder#build} also checks the ranges. */
     public ProducerConfig {
         Objects.requireNonNull(acks, "acks");
@@ -47,6 +55,36 @@ public record ProducerConfig(
         Objects.requireNonNull(linger, "linger");
         Objects.requireNonNull(blockTimeout, "blockTimeout");
         Objects.requireNonNull(compression, "compression");
+        Objects.requireNonNull(transactionTimeout, "transactionTimeout");
+    }
+
+    /** Creates a configuration without transactions. */
+    public ProducerConfig(
+            Acks acks,
+            Duration deliveryTimeout,
+            Duration linger,
+            int batchBytes,
+            long bufferBytes,
+            Duration blockTimeout,
+            boolean idempotent,
+            Compression compression,
+            int retries,
+            @Nullable Partitioner partitioner,
+            boolean batchGrowth) {
+        this(
+                acks,
+                deliveryTimeout,
+                linger,
+                batchBytes,
+                bufferBytes,
+                blockTimeout,
+                idempotent,
+                compression,
+                retries,
+                partitioner,
+                batchGrowth,
+                null,
+                TRANSACTION_TIMEOUT);
     }
 
     /** Creates a configuration without a retry limit, a custom partitioner or batch growth. */
@@ -119,6 +157,10 @@ public record ProducerConfig(
                 Map.of("0", Compression.NONE, "1", Compression.GZIP, "2", Compression.SNAPPY, "3", Compression.LZ4));
         source.choice("compression.type", codecs, builder::compression);
         source.instance("partitioner.class", Partitioner.class, builder::partitioner);
+        source.text("transactional.id", text -> builder.transactionalId(text.isEmpty() ? null : text));
+        if (builder.transactionalId != null) {
+            source.millis("transaction.timeout.ms", builder::transactionTimeout);
+        }
         return builder.build(source.problems());
     }
 
@@ -135,6 +177,8 @@ public record ProducerConfig(
         private Compression compression = Compression.NONE;
         private int retries = Integer.MAX_VALUE;
         private @Nullable Partitioner partitioner;
+        private @Nullable String transactionalId;
+        private Duration transactionTimeout = TRANSACTION_TIMEOUT;
 
         private Builder() {}
 
@@ -205,6 +249,18 @@ public record ProducerConfig(
             return this;
         }
 
+        /** Sets the name under which the producer runs transactions: 1 to 1,024 characters, or null for none. */
+        public Builder transactionalId(@Nullable String value) {
+            transactionalId = value;
+            return this;
+        }
+
+        /** Sets the time after which the brokers abort an open transaction: 1 ms to 24 h, default 60 s. */
+        public Builder transactionTimeout(Duration value) {
+            transactionTimeout = Objects.requireNonNull(value, "transactionTimeout");
+            return this;
+        }
+
         /**
          * Validates the values and returns the configuration.
          *
@@ -233,6 +289,7 @@ public record ProducerConfig(
             if (retries < 0) {
                 problems.add("retries=" + retries + ", allowed: zero or more");
             }
+            checkTransactions(problems);
             if (!problems.isEmpty()) {
                 throw new IllegalArgumentException("ProducerConfig: " + String.join("; ", problems));
             }
@@ -247,7 +304,25 @@ public record ProducerConfig(
                     compression,
                     retries,
                     partitioner,
-                    batchGrowth);
+                    batchGrowth,
+                    transactionalId,
+                    transactionTimeout);
+        }
+
+        private void checkTransactions(List<String> problems) {
+            if (transactionalId != null
+                    && (transactionalId.isEmpty() || transactionalId.length() > TransactionRequest.ID_LENGTH_MAX)) {
+                problems.add("transactionalId has " + transactionalId.length() + " characters, allowed: 1 to "
+                        + TransactionRequest.ID_LENGTH_MAX);
+            }
+            if (transactionalId != null && (acks != Acks.ALL || !idempotent)) {
+                problems.add(
+                        "acks=" + acks + ", idempotent=" + idempotent + ", but a transactionalId needs ALL and true");
+            }
+            if (transactionTimeout.compareTo(Duration.ofMillis(1)) < 0
+                    || transactionTimeout.compareTo(Duration.ofMillis(TransactionRequest.TIMEOUT_MAX_MS)) > 0) {
+                problems.add("transactionTimeout=" + transactionTimeout + ", allowed: 1 ms to 24 h");
+            }
         }
     }
 }

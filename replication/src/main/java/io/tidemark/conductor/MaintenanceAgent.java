@@ -17,6 +17,7 @@ import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.StoreRollback;
 import io.tidemark.pipeline.LogHandle;
 import io.tidemark.pipeline.PartitionGauge;
+import io.tidemark.pipeline.ProducerReplay;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -222,11 +223,11 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     private LogHandle openReplica(TopicPartition topicPartition, UUID topicId) {
         PartitionGauge gauge = new PartitionGauge();
-        // Nothing at or above the high watermark is deleted, and nothing at all before there is one.
-        Log log = store.openReplica(topicPartition, topicId, logConfig, gauge::highWatermark);
+        // Nothing at or above the last stable offset is deleted, and nothing at all before there is one.
+        Log log = store.openReplica(topicPartition, topicId, logConfig, gauge::retentionLimit);
         ProducerTable producers = new ProducerTable(producerMemory);
         try {
-            log.producers().replay(producers::onBatch);
+            ProducerReplay.rebuild(producers, log);
         } catch (StorageException corrupt) {
             // An open log can be neither reopened nor quarantined.
             store.closeLog(topicPartition);

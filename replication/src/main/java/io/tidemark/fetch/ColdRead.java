@@ -3,6 +3,7 @@ package io.tidemark.fetch;
 import io.tidemark.fetch.LoadScheduler.Kind;
 import io.tidemark.log.StorageException;
 import io.tidemark.transport.Connection;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,16 @@ public final class ColdRead {
     public void load(LoadScheduler scheduler, Kind kind, @Nullable Connection connection, Pages pages) {
         load = scheduler.submit(kind, connection, new Position(pages.partition, pages.offset), pages);
         loads++;
+    }
+
+    /** Starts or joins the search for a read's markers. */
+    void search(
+            LoadScheduler scheduler,
+            Connection connection,
+            ServedPartition partition,
+            long offset,
+            MarkerSearch search) {
+        load = scheduler.submit(Kind.CLIENT, connection, List.of(partition.history(), offset), search);
     }
 
     private record Position(ServedPartition partition, long offset) {}

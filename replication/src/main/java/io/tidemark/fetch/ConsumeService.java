@@ -2,18 +2,18 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.EpochEnd;
-import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.OffsetOutOfRangeException;
-import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.PartitionLeader;
+import io.tidemark.wire.AbortedRange;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Schema;
+import io.tidemark.wire.sbe.ConsumeReplyEncoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -54,10 +54,11 @@ public final class ConsumeService {
     private final CorruptionCheck corruption;
     private final LoadScheduler loads;
     private final int parkedMax;
+    private final CommittedReads committed = new CommittedReads();
     private final MessageWriter writer = new MessageWriter();
     private final LogSlice[] slices = {new LogSlice()};
     private final LogSlice ahead = new LogSlice();
-    private final RecordBatch batch = new RecordBatch();
+    private final SliceHeaders headers = new SliceHeaders();
     private final ArrayList<ServedPartition> withParked = new ArrayList<>();
     private final ArrayList<ServedPartition> moved = new ArrayList<>();
     private final ArrayDeque<ParkedConsume> pool = new ArrayDeque<>();
@@ -91,6 +92,7 @@ public final class ConsumeService {
         consume.onlyLoads = isInProcess && request.maxWaitMs() == Schema.LOAD_ONLY;
         consume.skipsLost = isInProcess && request.maxWaitMs() < 0;
         consume.allowsFollower = request.allowFollower() == 1;
+        consume.readsCommitted = request.readsCommitted() == 1;
         consume.awaitsConfirmation = false;
         ServedPartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         long waitMaxNs = partition == null || partition.leader() != null ? Long.MAX_VALUE : FollowerReads.WAIT_MAX_NS;
@@ -397,7 +399,7 @@ public final class ConsumeService {
             replyOutOfRange(consume, requester, partition);
             return true;
         }
-        if (consume.fetchOffset < highWatermark && !consume.cold.isLoading()) {
+        if (consume.fetchOffset < endFor(consume, partition, highWatermark) && !consume.cold.isLoading()) {
             boolean hadLoad = consume.cold.hasStarted();
             if (replyData(consume, requester, partition, highWatermark)) {
                 return true;
@@ -409,6 +411,10 @@ public final class ConsumeService {
             }
         }
         return replyIfExpired(consume, requester, partition, expired);
+    }
+
+    private static long endFor(ParkedConsume consume, ServedPartition partition, long highWatermark) {
+        return consume.readsCommitted ? partition.stableOffset(highWatermark) : highWatermark;
     }
 
     /**
@@ -461,8 +467,14 @@ public final class ConsumeService {
                 slice.close();
                 return onCold(consume, requester, partition, coldOffset);
             }
-            if (!slice.isOpen()) {
+            long end = endFor(consume, partition, highWatermark);
+            if (!slice.isOpen() || (consume.readsCommitted && slice.baseOffset() >= end)) {
+                slice.close();
                 return false;
+            }
+            if (consume.readsCommitted && !committed.select(partition, slice, end)) {
+                slice.close();
+                return onCold(consume, requester, partition, Log.NO_OFFSET);
             }
         } catch (OffsetOutOfRangeException e) {
             slice.close();
@@ -484,8 +496,8 @@ public final class ConsumeService {
             replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
             return true;
         }
-        partition.traffic().onConsumed(recordCount(partition.log, slice), slice.length());
-        encode(consume, partition, ErrorCode.NONE, "");
+        partition.traffic().onConsumed(headers.recordCount(partition.log, slice), slice.length());
+        encode(consume, partition, ErrorCode.NONE, "", consume.readsCommitted ? committed.aborted() : List.of());
         requester.connection().send(writer.buffer(), 0, writer.length(), slices, 1);
         requester.onSent();
         return true;
@@ -532,11 +544,13 @@ public final class ConsumeService {
             }
             corruption.requireOffsets(partition, offset, slice);
             offset = slice.nextOffset();
-        } while (slice.isOpen() && offset < highWatermark && canSkip(slice, consume.skipsLost));
+        } while (slice.isOpen()
+                && offset < endFor(consume, partition, highWatermark)
+                && headers.canSkip(slice, consume.skipsLost));
         return Log.NO_OFFSET;
     }
 
-    /** Starts a load and returns false, or replies without records. */
+    /** Starts a load, or without an offset a search for markers, and returns false. Or replies without records. */
     private boolean onCold(ParkedConsume consume, Requester requester, ServedPartition partition, long offset) {
         String rejection = consume.skipsIfCold ? "" : loads.rejectLoad(requester);
         if (rejection != null) {
@@ -544,44 +558,14 @@ public final class ConsumeService {
             send(requester);
             return true;
         }
-        ColdRead.Pages pages = new ColdRead.Pages(partition, offset, consume.maxBytes, this::onHighWatermark);
-        consume.cold.load(loads, LoadScheduler.Kind.CLIENT, requester.connection(), pages);
+        if (offset == Log.NO_OFFSET) {
+            MarkerSearch search = committed.search(partition, this::onHighWatermark);
+            consume.cold.search(loads, requester.connection(), partition, consume.fetchOffset, search);
+        } else {
+            ColdRead.Pages pages = new ColdRead.Pages(partition, offset, consume.maxBytes, this::onHighWatermark);
+            consume.cold.load(loads, LoadScheduler.Kind.CLIENT, requester.connection(), pages);
+        }
         return false;
-    }
-
-    /** Reads the batch headers only of a compacted log, whose offsets have gaps. */
-    private long recordCount(Log log, LogSlice slice) {
-        if (!log.config().cleanupPolicy().compacts()) {
-            return slice.nextOffset() - slice.baseOffset();
-        }
-        long records = 0;
-        int end = slice.index() + slice.length();
-        try {
-            for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
-                batch.wrap(slice.buffer(), at, end - at);
-                records += batch.recordCount();
-            }
-        } catch (InvalidBatchException corrupt) {
-            // The consumer detects and reports it.
-        }
-        return records;
-    }
-
-    private boolean canSkip(LogSlice slice, boolean skipsLost) {
-        int end = slice.index() + slice.length();
-        try {
-            for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
-                batch.wrap(slice.buffer(), at, end - at);
-                if (batch.recordCount() != 0 || (!skipsLost && batch.isLost())) {
-                    return false;
-                }
-                batch.ensureValid();
-            }
-            return true;
-        } catch (InvalidBatchException corrupt) {
-            // Not skipped, so that the corruption is reported.
-            return false;
-        }
     }
 
     private void replyOutOfRange(ParkedConsume consume, Requester requester, ServedPartition partition) {
@@ -601,10 +585,19 @@ public final class ConsumeService {
     }
 
     private void encode(ParkedConsume consume, @Nullable ServedPartition partition, ErrorCode code, String message) {
+        encode(consume, partition, code, message, List.of());
+    }
+
+    private void encode(
+            ParkedConsume consume,
+            @Nullable ServedPartition partition,
+            ErrorCode code,
+            String message,
+            List<AbortedRange> aborted) {
         boolean hasEnd = partition != null && (partition.leader() != null || code == ErrorCode.NONE);
         EpochEnd common =
                 partition == null || code != ErrorCode.RECORDS_LOST ? null : findDivergence(consume, partition);
-        writer.consumeReply()
+        ConsumeReplyEncoder reply = writer.consumeReply()
                 .correlationId(consume.correlationId)
                 .code(code.code())
                 .leaderEpoch(partition == null ? -1 : partition.leaderEpoch())
@@ -614,6 +607,9 @@ public final class ConsumeService {
                 .lostAfterEpoch(common == null ? Log.NO_EPOCH : common.epoch())
                 .safeBelow(code == ErrorCode.NONE ? consume.safeBelow : -1)
                 .removedBelow(partition == null ? -1 : partition.log.tombstonesRemovedBelow())
+                .lastStableOffset(
+                        partition != null && hasEnd ? partition.stableOffset(partition.endOffsetForClients()) : -1)
                 .message(message);
+        AbortedRange.encode(aborted, reply);
     }
 }

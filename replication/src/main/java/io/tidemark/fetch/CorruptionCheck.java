@@ -100,7 +100,7 @@ final class CorruptionCheck {
                 && (before.epoch() == Log.NO_EPOCH || before.endOffset() < batch.nextOffset());
     }
 
-    private static CorruptLogException corrupt(
+    static CorruptLogException corrupt(
             ServedPartition partition, long offset, @Nullable String problem, @Nullable Throwable cause) {
         return new CorruptLogException(
                 "stored batch is corrupt: log=" + partition.log.partition() + ", offset=" + offset + ", cause="

@@ -34,6 +34,9 @@ final class ParkedConsume {
 
     boolean allowsFollower;
 
+    /** Whether the read ends at the last stable offset, and its reply lists the aborted ranges. */
+    boolean readsCommitted;
+
     /** When the requested wait ends. */
     long waitEndNs;
 

@@ -7,6 +7,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ReplicaCompaction;
+import io.tidemark.partition.TransactionTable;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ public final class ServedPartition {
     final PartitionId id;
     final Log log;
 
+    private final TransactionTable transactions;
     private final Object owner;
     private final long openedEndOffset;
     private final ReplicaCompaction compaction = new ReplicaCompaction();
@@ -29,6 +31,10 @@ public final class ServedPartition {
     private @Nullable PartitionLeader leader;
     private @Nullable FollowedPartition followed;
     private int leaderEpoch = -1;
+
+    /** Replaced by a truncation, which invalidates what is known of the log's transactions. */
+    private Object history = new Object();
+
     /** Everything from this offset on was read or appended at {@link #tailNs} or later. */
     private long tailOffset = Long.MAX_VALUE;
 
@@ -41,9 +47,10 @@ public final class ServedPartition {
     /** Whether {@link ConsumeService} lists the partition as changed in this batch. */
     boolean listedMoved;
 
-    public ServedPartition(PartitionId id, Log log, Object owner) {
+    public ServedPartition(PartitionId id, Log log, TransactionTable transactions, Object owner) {
         this.id = id;
         this.log = log;
+        this.transactions = transactions;
         this.owner = owner;
         this.openedEndOffset = log.logEndOffset();
         compaction.onCleanedEverywhere(log.appliedTombstoneLimit());
@@ -98,6 +105,20 @@ public final class ServedPartition {
             return leader.endOffsetForClients();
         }
         return followed == null ? -1 : followed.reads().highWatermark();
+    }
+
+    /** Returns the last stable offset for a high watermark. Deleted records hold nothing back. */
+    public long stableOffset(long highWatermark) {
+        long stable = transactions.stableOffset(highWatermark);
+        return stable == highWatermark ? stable : Math.min(highWatermark, Math.max(stable, logStartForClients()));
+    }
+
+    public void onTruncated() {
+        history = new Object();
+    }
+
+    Object history() {
+        return history;
     }
 
     /** Returns null unless this broker is the leader. */

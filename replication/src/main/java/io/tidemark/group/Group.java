@@ -310,6 +310,11 @@ final class Group {
         return checked.code() == ErrorCode.NONE && state == State.COMPLETING ? rebalancing() : checked;
     }
 
+    /** A sender without a membership is fenced by its transactional id alone. A rebalance does not reject a member. */
+    GroupReply checkTransactionalCommit(Membership sender, long nowMs) {
+        return sender.generation() < 0 && sender.memberId().isEmpty() ? storeIfEmpty() : renewIfCurrent(sender, nowMs);
+    }
+
     GroupReply checkEmpty() {
         return members.isEmpty()
                 ? storeIfEmpty()

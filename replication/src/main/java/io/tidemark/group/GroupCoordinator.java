@@ -57,6 +57,7 @@ public final class GroupCoordinator {
     private final GroupEvents events;
     private final ToIntFunction<String> partitionCounts;
     private final GroupRoom room;
+    private final PendingOffsets pending;
     private long memberIds;
     private long scanAtMs = Long.MAX_VALUE;
     private long cleanupAtMs = Long.MAX_VALUE;
@@ -79,6 +80,7 @@ public final class GroupCoordinator {
         this.events = events;
         this.partitionCounts = partitionCounts;
         room = new GroupRoom(settings.memory(), events);
+        pending = new PendingOffsets(settings.memory());
         rejectionsAtCleanup = settings.memory().otherRejections();
         floodRejectionsAtCleanup = settings.memory().floodRejections();
     }
@@ -98,12 +100,36 @@ public final class GroupCoordinator {
         return true;
     }
 
-    private static @Nullable Group apply(GroupLog.Entry entry, Function<String, Group> byId) {
-        return GroupRecords.apply(entry, id -> {
-            Group group = byId.apply(id);
-            group.probation.onRecord(entry, group.offsets.isEmpty());
-            return group;
+    /** Like {@link #replay}, for a record of a transaction. */
+    public boolean replayPending(GroupLog.Entry entry, long producerId) {
+        try {
+            return GroupRecords.addPending(entry, producerId, pending);
+        } catch (BufferUnderflowException malformed) {
+            return false;
+        }
+    }
+
+    /** Applies or drops a transaction's offsets, before or after {@link #start}. */
+    public void onMarker(long producerId, boolean commits, long nowMs) {
+        pending.onMarker(producerId, commits, (id, offset) -> {
+            Group group = group(id);
+            group.offsets.put(offset);
+            group.probation.end();
+            group.idle.restore(0);
+            group.idle.onActive(nowMs);
+            charge(group, false);
         });
+    }
+
+    private @Nullable Group apply(GroupLog.Entry entry, Function<String, Group> byId) {
+        return GroupRecords.apply(
+                entry,
+                id -> {
+                    Group group = byId.apply(id);
+                    group.probation.onRecord(entry, group.offsets.isEmpty());
+                    return group;
+                },
+                pending);
     }
 
     /** Gives the stored members a full session in which to find this coordinator. */
@@ -119,6 +145,7 @@ public final class GroupCoordinator {
     /** Returns the memory of the groups to the broker. The coordinator must not be used afterwards. */
     public void close() {
         room.release();
+        pending.release();
     }
 
     /** Returns an empty coordinator for the same epoch, which does not repeat the member ids of this one. */
@@ -152,7 +179,8 @@ public final class GroupCoordinator {
         }
         if (hadMembers || group.hasMembers() || request instanceof GroupRequest.Commit) {
             group.idle.onActive(nowMs);
-            if (group.probation.isEndDue(nowMs)) {
+            // Stored again, the offsets would replace those of a transaction.
+            if (group.probation.isEndDue(nowMs) && !pending.has(group.id)) {
                 establish(group);
             }
         }
@@ -168,8 +196,10 @@ public final class GroupCoordinator {
             return commit(group, commit, nowMs);
         } else if (request instanceof GroupRequest.Leave leave) {
             return group.leave(leave, nowMs);
-        } else if (request instanceof GroupRequest.FetchOffsets) {
-            return GroupReply.OK.withOffsets(group.offsets.all());
+        } else if (request instanceof GroupRequest.FetchOffsets fetch) {
+            List<GroupOffset> all = group.offsets.all();
+            return GroupReply.OK.withOffsets(
+                    fetch.marksUnstable() && pending.has(group.id) ? pending.markUnstable(group.id, all) : all);
         } else if (!group.exists()) {
             return GroupReply.of(ErrorCode.GROUP_ID_NOT_FOUND, "unknown group: group=" + group.id + "; check its name");
         } else if (request instanceof GroupRequest.Delete) {
@@ -191,11 +221,32 @@ public final class GroupCoordinator {
     }
 
     private GroupReply commit(Group group, GroupRequest.Commit commit, long nowMs) {
+        if (!commit.transaction().isNone()) {
+            return commitPending(group, commit, nowMs);
+        }
         GroupReply allowed = group.checkCommit(commit.member(), nowMs);
         if (allowed.code() != ErrorCode.NONE) {
             return allowed;
         }
         return writeOffsets(group, commit.offsets(), group.probation.isRunning());
+    }
+
+    private GroupReply commitPending(Group group, GroupRequest.Commit commit, long nowMs) {
+        GroupReply allowed = group.checkTransactionalCommit(commit.member(), nowMs);
+        if (allowed.code() != ErrorCode.NONE) {
+            return allowed;
+        }
+        List<GroupOffset> offsets = commit.offsets();
+        if (!pending.hasRoomFor(offsets)) {
+            return GroupReply.of(
+                    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                    GroupReply.FULL + ": group=" + group.id + "; retry, or raise group.memory.bytes");
+        }
+        GroupLog.Result result = log.append(
+                entries(offsets.size(), i -> GroupRecords.offset(group.id, offsets.get(i))), commit.transaction());
+        offsets.subList(0, result.appended())
+                .forEach(offset -> pending.add(commit.transaction().producerId(), group.id, offset));
+        return result.reply();
     }
 
     /** Stores the offsets again without the mark. If that fails, the group's next request repeats it. */
@@ -215,6 +266,10 @@ public final class GroupCoordinator {
     }
 
     private GroupReply delete(Group group) {
+        if (pending.has(group.id)) {
+            return GroupReply.of(
+                    ErrorCode.NON_EMPTY_GROUP, "the group has offsets in an open transaction: group=" + group.id);
+        }
         GroupReply empty = group.checkEmpty();
         if (empty.code() != ErrorCode.NONE) {
             return empty;
@@ -336,7 +391,7 @@ public final class GroupCoordinator {
     }
 
     private boolean isIdle(Group group) {
-        return group.exists() && !group.hasMembers() && !timed.contains(group);
+        return group.exists() && !group.hasMembers() && !timed.contains(group) && !pending.has(group.id);
     }
 
     private void scheduleCleanup(long nowMs) {

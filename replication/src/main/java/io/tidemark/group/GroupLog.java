@@ -1,6 +1,7 @@
 package io.tidemark.group;
 
 import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.TransactionRef;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,5 +15,10 @@ public interface GroupLog {
     record Result(int appended, GroupReply reply) {}
 
     /** Appends to the leader's log, without waiting for replication. */
-    Result append(List<Entry> entries);
+    default Result append(List<Entry> entries) {
+        return append(entries, TransactionRef.NONE);
+    }
+
+    /** Appends as part of a transaction, unless that is {@link TransactionRef#NONE}. Fails if it has ended. */
+    Result append(List<Entry> entries, TransactionRef transaction);
 }

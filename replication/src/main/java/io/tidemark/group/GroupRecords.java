@@ -2,6 +2,7 @@ package io.tidemark.group;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupRequest;
 import java.io.ByteArrayOutputStream;
@@ -81,7 +82,7 @@ final class GroupRecords {
      *
      * @throws BufferUnderflowException if the record is malformed
      */
-    static @Nullable Group apply(GroupLog.Entry entry, Function<String, Group> groups) {
+    static @Nullable Group apply(GroupLog.Entry entry, Function<String, Group> groups, PendingOffsets pending) {
         ByteBuffer key = ByteBuffer.wrap(entry.key());
         int type = key.getInt();
         if (type != OFFSET && type != GENERATION) {
@@ -98,15 +99,34 @@ final class GroupRecords {
         if (value == null) {
             group.offsets.remove(topicId, partition);
         } else {
-            long offset = value.getLong();
-            int leaderEpoch = value.getInt();
-            String topic = string(value);
-            String metadata = string(value);
-            long safeBelow = value.remaining() < Long.BYTES ? GroupOffset.UNCHECKED : value.getLong();
-            group.offsets.put(new GroupOffset(topic, topicId, partition, offset, leaderEpoch, metadata, safeBelow));
+            group.offsets.put(readOffset(topicId, partition, value));
             group.idle.restore(0);
         }
+        if (pending.has(group.id)) {
+            pending.onWritten(group.id, new PartitionId(topicId, partition));
+        }
         return group;
+    }
+
+    /** Adds the record of a transaction, and returns false unless it is an offset. Throws as {@link #apply} does. */
+    static boolean addPending(GroupLog.Entry entry, long producerId, PendingOffsets pending) {
+        ByteBuffer key = ByteBuffer.wrap(entry.key());
+        if (key.getInt() != OFFSET || entry.value() == null) {
+            return false;
+        }
+        String group = string(key);
+        UUID topicId = new UUID(key.getLong(), key.getLong());
+        pending.add(producerId, group, readOffset(topicId, key.getInt(), ByteBuffer.wrap(entry.value())));
+        return true;
+    }
+
+    private static GroupOffset readOffset(UUID topicId, int partition, ByteBuffer value) {
+        long offset = value.getLong();
+        int leaderEpoch = value.getInt();
+        String topic = string(value);
+        String metadata = string(value);
+        long safeBelow = value.remaining() < Long.BYTES ? GroupOffset.UNCHECKED : value.getLong();
+        return new GroupOffset(topic, topicId, partition, offset, leaderEpoch, metadata, safeBelow);
     }
 
     private static Generation readGeneration(String group, ByteBuffer in) {
@@ -130,7 +150,7 @@ final class GroupRecords {
         return new Generation(number, protocolType, protocol, members, in.remaining() < Long.BYTES ? 0 : in.getLong());
     }
 
-    private static String string(ByteBuffer in) {
+    static String string(ByteBuffer in) {
         return new String(bytes(in), UTF_8);
     }
 
@@ -144,7 +164,8 @@ final class GroupRecords {
         return bytes;
     }
 
-    private static final class Output {
+    /** Encodes a key or a value. */
+    static final class Output {
         private final ByteArrayOutputStream out = new ByteArrayOutputStream(64);
 
         Output int32(int value) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -32,6 +33,8 @@ public final class ClusterImage {
     private final Map<UUID, List<Optional<VersionedState>>> partitions;
     private final Map<PartitionId, String> offlineReasons;
 
+    private final Set<UUID> deleted;
+
     private ClusterImage(Builder builder) {
         clusterId = builder.clusterId;
         controllerBroker = builder.controllerBroker;
@@ -41,6 +44,7 @@ public final class ClusterImage {
         topicsById = builder.topicsById;
         partitions = builder.partitions;
         offlineReasons = builder.offlineReasons;
+        deleted = builder.deleted;
     }
 
     public static ClusterImage empty(String clusterId) {
@@ -76,6 +80,11 @@ public final class ClusterImage {
 
     public Optional<TopicState> topic(UUID topicId) {
         return Optional.ofNullable(topicsById.get(topicId));
+    }
+
+    /** Returns whether the topic is known to be deleted. One that is only missing may be too new or too old. */
+    public boolean isDeleted(UUID topicId) {
+        return deleted.contains(topicId);
     }
 
     public Optional<VersionedState> partition(PartitionId id) {
@@ -126,6 +135,7 @@ public final class ClusterImage {
         private Map<UUID, TopicState> topicsById = Map.of();
         private Map<UUID, List<Optional<VersionedState>>> partitions = Map.of();
         private Map<PartitionId, String> offlineReasons = Map.of();
+        private Set<UUID> deleted = Set.of();
         private @Nullable NavigableMap<String, TopicState> newTopics;
         private @Nullable Map<UUID, List<Optional<VersionedState>>> newPartitions;
 
@@ -142,11 +152,18 @@ public final class ClusterImage {
             topicsById = image.topicsById;
             partitions = image.partitions;
             offlineReasons = image.offlineReasons;
+            deleted = image.deleted;
         }
 
         /** Takes an immutable map; see {@link ClusterImage#offlineReasons}. */
         public Builder offlineReasons(Map<PartitionId, String> reasons) {
             offlineReasons = reasons;
+            return this;
+        }
+
+        /** Sets the ids of the most recently deleted topics. */
+        public Builder deleted(Set<UUID> topicIds) {
+            deleted = Set.copyOf(topicIds);
             return this;
         }
 

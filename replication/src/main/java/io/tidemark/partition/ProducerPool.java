@@ -20,6 +20,8 @@ final class ProducerPool {
     private static final int FILTER_LONGS_MAX = 1 << 20;
     private static final int FILTER_HASHES = 3;
 
+    final TransactionPool transactions;
+
     private final long entriesMax;
     private final int filterLongs;
     private final Recency newcomers = new Recency();
@@ -35,17 +37,35 @@ final class ProducerPool {
     ProducerPool(long bytesMax) {
         filterLongs = (int) Math.max(1, Math.min(FILTER_LONGS_MAX, bytesMax / FILTER_PART / Long.BYTES));
         entriesMax = Math.max(1, (bytesMax - (long) filterLongs * Long.BYTES) / ENTRY_BYTES);
+        transactions = new TransactionPool(entriesMax);
     }
 
     /** Adds the most recently active entry, and evicts another if the pool is full. */
     void add(ProducerEntry entry) {
-        if (newcomers.size + established.size >= entriesMax) {
+        evictAbove(entriesMax - 1);
+        listOf(entry).append(entry);
+        publishUse();
+    }
+
+    void add(TransactionEntry entry) {
+        transactions.add(entry);
+        evictAbove(entriesMax);
+        publishUse();
+    }
+
+    void remove(TransactionEntry entry) {
+        transactions.remove(entry);
+        publishUse();
+    }
+
+    /** A follower cannot reject a transaction, and so may hold more than its limit. */
+    private void evictAbove(long count) {
+        long producers = newcomers.size + established.size;
+        if (producers > 0 && producers + Math.min(transactions.size(), entriesMax - entriesMax / NEW_PART) > count) {
             Recency victims = newcomers.size > entriesMax / NEW_PART || established.size == 0 ? newcomers : established;
             ProducerEntry victim = Objects.requireNonNull(victims.oldest);
             victim.table.evict(victim);
         }
-        listOf(entry).append(entry);
-        publishUse();
     }
 
     /** Makes an entry the most recently active of the established ones. */
@@ -106,7 +126,7 @@ final class ProducerPool {
 
     private void publishUse() {
         long filterBytes = evicted == null ? 0 : (long) filterLongs * Long.BYTES;
-        usedBytes = (newcomers.size + established.size) * ENTRY_BYTES + filterBytes;
+        usedBytes = (newcomers.size + established.size + transactions.size()) * ENTRY_BYTES + filterBytes;
     }
 
     private Recency listOf(ProducerEntry entry) {

@@ -45,6 +45,7 @@ public final class ProducerTable {
 
     private final Long2ObjectHashMap<ProducerEntry> entries = new Long2ObjectHashMap<>();
     private final ProducerMemory memory;
+    private final TransactionTable transactions;
     private ProducerPool pool;
     /** The newest timestamp of any evicted batch. */
     private long evictedTimestamp = NONE_EVICTED;
@@ -65,6 +66,11 @@ public final class ProducerTable {
     public ProducerTable(ProducerMemory memory) {
         this.memory = memory;
         this.pool = memory.newPool();
+        this.transactions = new TransactionTable(pool);
+    }
+
+    public TransactionTable transactions() {
+        return transactions;
     }
 
     /** Receives the batches of {@link #forEach}. */
@@ -265,6 +271,7 @@ public final class ProducerTable {
     /** Removes all producers, which frees their memory for other tables. */
     public void clear() {
         all().forEach(this::remove);
+        transactions.clear();
     }
 
     /** Makes the table share the memory of a lane. Called by that lane, before it uses the table. */
@@ -273,6 +280,7 @@ public final class ProducerTable {
         inheritedTimestamp = evictedTimestamp;
         pool = memory.ofLane(lane);
         moved.forEach(pool::add);
+        transactions.moveTo(pool);
     }
 
     void evict(ProducerEntry entry) {

@@ -57,6 +57,7 @@ final class AppendStage {
     private final LaneFaults faults;
     private final CompactionGuard compaction;
     private final FullLogs fullLogs;
+    private final TransactionAppends transactions;
     private final RecordBatch batch = new RecordBatch();
     private final AppendConditions conditions = new AppendConditions();
     private final Consumer<LanePartition> forget = this::forgetRole;
@@ -77,6 +78,7 @@ final class AppendStage {
         this.faults = faults;
         this.compaction = new CompactionGuard(faults);
         this.fullLogs = fullLogs;
+        this.transactions = new TransactionAppends(wallClock);
     }
 
     void onEvent(ReplicationEvent event) {
@@ -176,6 +178,10 @@ final class AppendStage {
             return;
         }
         try {
+            if (event.marker != null) {
+                appendMarker(event, partition);
+                return;
+            }
             batch.wrap(buffer, event.index, event.length);
             if (batch.sizeInBytes() != event.length) {
                 event.fail(
@@ -226,15 +232,33 @@ final class AppendStage {
         }
     }
 
+    /** No limit or rule of the topic applies to a marker, which could otherwise never be written. */
+    private void appendMarker(ReplicationEvent event, LanePartition partition) {
+        DirectBuffer marker = transactions.prepareMarker(event, partition, leaderEpoch(partition));
+        if (marker != null) {
+            faults.touch(partition);
+            event.baseOffset = event.nextOffset;
+            event.nextOffset = partition.log.appendReplicated(marker, 0, marker.capacity(), leaderEpoch(partition));
+            event.appended = true;
+            trackProducers(partition, marker, 0, marker.capacity());
+        }
+    }
+
     private void append(ReplicationEvent event, LanePartition partition, DirectBuffer buffer) {
+        // A coordinator has checked its own batches, which have no sequence numbers.
+        boolean opens =
+                batch.isTransactional() && event.source != null && TransactionAppends.admit(event, partition, batch);
+        if (event.code != ErrorCode.NONE) {
+            return;
+        }
         ProducerTable producers = partition.handle.producers();
         TopicRules rules = partition.handle.settings().rules();
-        long producerId = batch.producerId();
-        short producerEpoch = batch.producerEpoch();
-        int baseSequence = batch.baseSequence();
+        long producerId = event.source == null && batch.isTransactional() ? -1 : batch.producerId();
         int records = batch.recordCount();
-        ProducerTable.Check check = producers.check(producerId, producerEpoch, baseSequence, records);
+        ProducerTable.Check check = producers.check(producerId, batch.producerEpoch(), batch.baseSequence(), records);
+        // The first batch of a transaction cannot be a duplicate.
         if (producers.hasEvicted()
+                && !opens
                 && ForgottenProducers.rejectIfEvicted(event, partition, batch, check, wallClock.time())) {
             return;
         }
@@ -252,7 +276,7 @@ final class AppendStage {
         }
         switch (check) {
             case APPEND, UNKNOWN_PRODUCER -> {
-                if (check != ProducerTable.Check.APPEND && !ForgottenProducers.resume(event, partition, batch)) {
+                if (check != ProducerTable.Check.APPEND && !ForgottenProducers.resume(event, partition, batch, opens)) {
                     return;
                 }
                 faults.touch(partition);
@@ -263,9 +287,7 @@ final class AppendStage {
                 long timestamp = event.appendTimeMs < 0 ? batch.maxTimestamp() : event.appendTimeMs;
                 event.nextOffset = partition.log.logEndOffset();
                 event.appended = true;
-                snapshotIfDue(partition, event.baseOffset);
-                producers.onBatch(
-                        producerId, producerEpoch, baseSequence, event.baseOffset, event.nextOffset, timestamp);
+                ProducerReplay.track(partition, batch, event.baseOffset, timestamp);
                 LaneCounters.add(counters.batchesAppended(), 1);
                 LaneCounters.add(counters.recordsAppended(), records);
                 if (event.source != null) {
@@ -391,36 +413,14 @@ final class AppendStage {
     }
 
     private static void trackProducers(LanePartition partition, RecordBatch appended) {
-        snapshotIfDue(partition, appended.baseOffset());
-        partition
-                .handle
-                .producers()
-                .onBatch(
-                        appended.producerId(),
-                        appended.producerEpoch(),
-                        appended.baseSequence(),
-                        appended.baseOffset(),
-                        appended.nextOffset(),
-                        appended.maxTimestamp());
-    }
-
-    /** Call before tracking a batch, so that a segment's snapshot covers exactly the preceding segments. */
-    private static void snapshotIfDue(LanePartition partition, long baseOffset) {
-        if (partition.log.producers().isWantedAt(baseOffset)) {
-            snapshotProducers(partition, baseOffset);
-        }
-    }
-
-    private static void snapshotProducers(LanePartition partition, long offset) {
-        ProducerTable producers = partition.handle.producers();
-        partition.log.producers().scheduleSnapshot(offset, into -> producers.forEach(into::onBatch));
+        ProducerReplay.track(partition, appended, appended.baseOffset(), appended.maxTimestamp());
     }
 
     /** Snapshots the producer tables for the next start. Nothing is appended afterwards. */
     void onClose() {
         partitions.forEach(partition -> {
             if (!partition.failed) {
-                snapshotProducers(partition, partition.log.logEndOffset());
+                ProducerReplay.snapshot(partition, partition.log.logEndOffset());
             }
         });
     }
@@ -493,9 +493,7 @@ final class AppendStage {
     }
 
     private void rebuildProducers(LanePartition partition) {
-        ProducerTable producers = partition.handle.producers();
-        producers.clear();
-        partition.log.producers().replay(producers::onBatch);
+        ProducerReplay.rebuild(partition.handle.producers(), partition.log);
     }
 
     private void onApplyState(ReplicationEvent event) {

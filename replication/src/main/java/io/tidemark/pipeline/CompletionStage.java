@@ -317,6 +317,8 @@ final class CompletionStage {
                 .code(code.code())
                 .logStartOffset(ok ? event.baseOffset : -1)
                 .endOffset(ok ? event.nextOffset : -1)
+                .lastStableOffset(
+                        ok && event.partition != null ? event.partition.served.stableOffset(event.nextOffset) : -1)
                 .foundOffset(ok ? event.found.offset() : -1)
                 .foundTimestamp(ok ? event.found.timestamp() : -1)
                 .foundEpoch(ok ? event.found.epoch() : -1)

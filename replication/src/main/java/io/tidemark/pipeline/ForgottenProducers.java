@@ -36,11 +36,12 @@ final class ForgottenProducers {
     }
 
     /** Returns whether to append the valid batch of an unknown producer. Otherwise fails the event. */
-    static boolean resume(ReplicationEvent event, LanePartition partition, RecordBatch batch) {
+    static boolean resume(ReplicationEvent event, LanePartition partition, RecordBatch batch, boolean isNoDuplicate) {
         ProducerTable producers = partition.handle.producers();
         if (!KafkaAppend.isMarker(event.leaderEpoch)) {
             event.fail(ErrorCode.UNKNOWN_PRODUCER, null);
-        } else if (!producers.mayResume(batch.producerId(), batch.producerEpoch(), batch.maxTimestamp())) {
+        } else if (!isNoDuplicate
+                && !producers.mayResume(batch.producerId(), batch.producerEpoch(), batch.maxTimestamp())) {
             failAsPossibleDuplicate(event, partition, batch);
         } else if (event.leaderEpoch != KafkaAppend.OLDEST_BATCH) {
             // Every Kafka client retries after this code, and knows that nothing was stored.

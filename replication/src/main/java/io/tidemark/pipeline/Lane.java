@@ -47,8 +47,6 @@ final class Lane {
     /** Bounds a wait so that deadline arithmetic cannot overflow. */
     private static final long PARK_MAX_NS = 3_600_000_000_000L;
     /** The interval between checks for idle producers. */
-    private static final long HOUR_NS = PARK_MAX_NS;
-
     private static final long RESET_RETRY_NS = 50_000_000L;
 
     private enum Stage {
@@ -82,6 +80,7 @@ final class Lane {
     private final BarrierService barriers;
     private final FollowerFetcher fetcher;
     private final LaneService service;
+    private final ProducerTimers producerTimers;
     private final RequestDispatcher dispatcher;
     private final EventPoller.Handler<ReplicationEvent> onAppend = this::pollAppend;
     private final EventPoller.Handler<ReplicationEvent> onProgress = handler(Stage.PROGRESS);
@@ -92,7 +91,6 @@ final class Lane {
     private boolean hasJustParked;
     private boolean timeIsStale = true;
     private long nowNs;
-    private long nextHourNs;
 
     Lane(LaneContext context, LaneRing ring, Transport transport, SyncAgent sync, Executor loaders) {
         faults = new LaneFaults(context.conductor(), context.counters());
@@ -116,9 +114,9 @@ final class Lane {
         progress = new ProgressStage(partitions, fetches, consumes, fetcher, context, new SyncRequests(sync));
         completion = new CompletionStage(connections, context);
         rejections = new Rejections(completion, consumes);
-        service = context.service().create(context, this::nowNs);
+        service = context.service().create(context, transport, this::nowNs);
+        producerTimers = new ProducerTimers(partitions, service, nowNs());
         dispatcher = new RequestDispatcher(this, context, partitions, fetches, barriers, service);
-        nextHourNs = nowNs() + HOUR_NS;
     }
 
     /** Starts accepting connections. Only lane 0 binds a socket; the others return port 0. */
@@ -178,7 +176,7 @@ final class Lane {
 
     private int guardedPoll() {
         try {
-            return hasJustParked ? transport.pollAfterPark() : transport.poll();
+            return (hasJustParked ? transport.pollAfterPark() : transport.poll()) + service.poll();
         } catch (Throwable e) {
             onFailure(e);
             return 1;
@@ -262,11 +260,8 @@ final class Lane {
                 work += progress.onTime(nowNs());
                 work += completion.onTime(progress.advanced(), nowNs());
                 work += fetcher.onTime(nowNs());
+                producerTimers.onTime(nowNs());
                 work += service.onTime(nowNs());
-                if (nowNs() - nextHourNs >= 0) {
-                    nextHourNs += HOUR_NS;
-                    partitions.forEach(partition -> partition.handle.producers().onHour());
-                }
             }
         } catch (Throwable e) {
             onFailure(e);
@@ -285,7 +280,8 @@ final class Lane {
         long stagesNs = loads.hasResults()
                 ? nowNs()
                 : Math.min(Math.min(progress.deadlineNs(), completion.deadlineNs()), service.deadlineNs());
-        return Math.min(Math.min(stagesNs, fetcher.deadlineNs()), Math.min(fullLogs.deadlineNs(), nextHourNs));
+        return Math.min(
+                Math.min(stagesNs, fetcher.deadlineNs()), Math.min(fullLogs.deadlineNs(), producerTimers.deadlineNs()));
     }
 
     long nowNs() {
@@ -408,6 +404,8 @@ final class Lane {
         LanePartition partition = event.partition;
         if (event.roleChanged && partition != null && partition.leader != null) {
             service.onLeading(new LaneLedReplica(this, partition, partition.leader, context.lease(), faults));
+        } else if (event.marker != null && event.appended && partition != null) {
+            service.onMarker(partition.id, event.marker);
         }
     }
 

@@ -10,6 +10,9 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.TransactionTable;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.TransactionRef;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +70,19 @@ record LaneLedReplica(
     @Override
     public long highWatermark() {
         return partition.highWatermark;
+    }
+
+    @Override
+    public ErrorCode admit(TransactionRef transaction) {
+        long producerId = transaction.producerId();
+        if (transaction.number() < 1 || transaction.epoch() < 0 || !TransactionTable.isTransactional(producerId)) {
+            return ErrorCode.INVALID_REQUEST;
+        }
+        return TransactionAppends.codeOf(partition
+                .handle
+                .producers()
+                .transactions()
+                .admit(producerId, transaction.epoch(), transaction.number()));
     }
 
     @Override

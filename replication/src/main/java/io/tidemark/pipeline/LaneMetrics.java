@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /** A lane's published metrics. The lane writes, and any thread reads without waiting for it. */
 final class LaneMetrics {
@@ -88,6 +89,7 @@ final class LaneMetrics {
         snapshot.add(MetricName.CONNECTIONS_OPEN, connections);
         snapshot.add(MetricName.REPLICAS_HOSTED, replicas.size());
         snapshot.max(MetricName.REPLICA_LAG_MAX_RECORDS, 0);
+        snapshot.max(MetricName.TRANSACTION_AGE_MAX_SECONDS, 0);
         topics.forEach(
                 (id, topic) -> image.topic(id).ifPresent(known -> topic.traffic.addAsTopic(snapshot, known.name())));
         replicas.forEach((id, partition) -> image.topic(id.topicId()).ifPresent(topic -> {
@@ -104,6 +106,8 @@ final class LaneMetrics {
         int number = partition.id.partition();
         PartitionGauge gauge = partition.handle.gauge();
         snapshot.add(MetricName.PARTITION_HIGH_WATERMARK, gauge.highWatermark(), topic, number);
+        snapshot.max(
+                MetricName.TRANSACTION_AGE_MAX_SECONDS, TimeUnit.NANOSECONDS.toSeconds(gauge.oldestTransactionNs()));
         long logEnd = gauge.logEndOffset();
         snapshot.add(MetricName.PARTITION_LOG_END_OFFSET, logEnd, topic, number);
         Set<Integer> brokers = new TreeSet<>(state.assignment());

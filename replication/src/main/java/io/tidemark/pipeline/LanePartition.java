@@ -89,7 +89,7 @@ final class LanePartition {
         this.id = id;
         this.handle = handle;
         this.log = handle.log();
-        this.served = new ServedPartition(id, log, this);
+        this.served = new ServedPartition(id, log, handle.producers().transactions(), this);
         this.followed = new FollowedPartition(id, log, this);
         this.highWatermark = Math.max(log.logStartOffset(), Math.min(handle.highWatermarkHint(), log.logEndOffset()));
     }

@@ -1,7 +1,6 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.log.StorageException;
-import io.tidemark.partition.ProducerTable;
 import io.tidemark.wire.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
@@ -101,9 +100,7 @@ final class LaneRestart {
         LanePartition partition = appendedTo;
         if (partition != null && !partition.failed) {
             try {
-                ProducerTable producers = partition.handle.producers();
-                producers.clear();
-                partition.log.producers().replay(producers::onBatch);
+                ProducerReplay.rebuild(partition.handle.producers(), partition.log);
             } catch (StorageException e) {
                 faults.fail(partition, e);
             }

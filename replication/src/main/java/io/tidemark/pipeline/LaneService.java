@@ -1,8 +1,12 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.fetch.Requester;
+import io.tidemark.log.TransactionMarker;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.TransactionTable;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.Frame;
+import io.tidemark.transport.Transport;
 import java.util.function.LongSupplier;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +19,7 @@ public interface LaneService {
     /** Creates one lane's service. The clock returns the time of the lane's current duty cycle. */
     @FunctionalInterface
     interface Factory {
-        LaneService create(LaneContext context, LongSupplier nowNs);
+        LaneService create(LaneContext context, Transport transport, LongSupplier nowNs);
     }
 
     /** The connection that a request came from. */
@@ -48,6 +52,15 @@ public interface LaneService {
 
     /** Called for every partition that the lane starts to lead, once per leader epoch. */
     void onLeading(LedReplica replica);
+
+    /** Called after the lane has appended a marker as the leader. */
+    void onMarker(PartitionId partition, TransactionMarker marker);
+
+    /** Called repeatedly for a transaction that stays open in a partition that the lane leads. */
+    void onLongTransaction(PartitionId partition, TransactionTable.Producer open);
+
+    /** Called in every duty cycle, before the timers. Returns the work count. */
+    int poll();
 
     /** Called at the end of a batch, before high watermarks advance. The service may append. */
     void beforeProgress();

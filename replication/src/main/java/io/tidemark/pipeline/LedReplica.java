@@ -5,6 +5,8 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.TransactionRef;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,9 @@ public interface LedReplica {
     long logEndOffset();
 
     long highWatermark();
+
+    /** Returns NONE if a batch of the transaction may be appended now. */
+    ErrorCode admit(TransactionRef transaction);
 
     /**
      * Returns whether {@link #read} would find its batches in memory. Otherwise has them loaded; ask again later.

@@ -7,11 +7,42 @@ package io.tidemark.pipeline;
 public final class PartitionGauge {
     private volatile long highWatermark = -1;
     private volatile long logEndOffset = -1;
+
+    /** The lane publishes it before the high watermark. */
+    private volatile long stableOffset = Long.MAX_VALUE;
+
+    private volatile long deletingBefore = -1;
+    private volatile long oldestTransactionNs;
     private volatile int leaderEpoch = -1;
     private volatile PartitionRole role = PartitionRole.NONE;
 
     public long highWatermark() {
         return highWatermark;
+    }
+
+    /** Returns the last stable offset, or the higher offset before which a client has asked to delete. */
+    public long retentionLimit() {
+        return Math.min(highWatermark, Math.max(stableOffset, deletingBefore));
+    }
+
+    void deletingBefore(long offset) {
+        deletingBefore = Math.max(deletingBefore, offset);
+    }
+
+    void stableOffset(long offset) {
+        if (stableOffset != offset) {
+            stableOffset = offset;
+        }
+    }
+
+    long oldestTransactionNs() {
+        return oldestTransactionNs;
+    }
+
+    void oldestTransactionNs(long ageNs) {
+        if (oldestTransactionNs != ageNs) {
+            oldestTransactionNs = ageNs;
+        }
     }
 
     public long logEndOffset() {
@@ -31,6 +62,7 @@ public final class PartitionGauge {
         if (highWatermark > newLogEndOffset) {
             highWatermark = newLogEndOffset;
         }
+        deletingBefore = Math.min(deletingBefore, newLogEndOffset);
     }
 
     void publish(PartitionRole newRole, int newLeaderEpoch, long newHighWatermark, long newLogEndOffset) {

@@ -106,6 +106,7 @@ final class ProgressStage {
         for (int i = 0; i < changed.size(); i++) {
             LanePartition partition = changed.get(i);
             partition.gaugeQueued = false;
+            partition.handle.gauge().stableOffset(partition.served.stableOffset(partition.highWatermark));
             partition
                     .handle
                     .gauge()
@@ -230,6 +231,7 @@ final class ProgressStage {
         PartitionFollower follower = partition == null ? null : partition.follower;
         if (partition != null && follower != null && event.code == ErrorCode.NONE) {
             follower.onTruncated(partition.log.logStartOffset(), partition.log.logEndOffset());
+            partition.served.onTruncated();
             partition.followed.reads().reset();
             partition.highWatermark = follower.highWatermark();
             markChanged(partition);

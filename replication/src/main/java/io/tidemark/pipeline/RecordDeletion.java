@@ -38,6 +38,7 @@ final class RecordDeletion {
                     ErrorCode.OFFSET_OUT_OF_RANGE, "the offset must be between 0 and the end offset: endOffset=" + end);
         } else {
             event.logStartOffset = event.logStartOffset == HIGH_WATERMARK ? end : event.logStartOffset;
+            partition.handle.gauge().deletingBefore(event.logStartOffset);
             partition.log.scheduleDeleteBefore(event.logStartOffset);
             fetches.onOffsetUpdate(partition.served);
         }
@@ -45,7 +46,9 @@ final class RecordDeletion {
 
     static void follow(LanePartition partition, long leaderLogStartOffset) {
         if (leaderLogStartOffset > partition.log.logStartOffset()) {
-            partition.log.scheduleDeleteBefore(Math.min(leaderLogStartOffset, partition.log.logEndOffset()));
+            long offset = Math.min(leaderLogStartOffset, partition.log.logEndOffset());
+            partition.handle.gauge().deletingBefore(offset);
+            partition.log.scheduleDeleteBefore(offset);
         }
     }
 

@@ -2,6 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.Log;
+import io.tidemark.log.TransactionMarker;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -55,6 +56,13 @@ final class ReplicationEvent {
 
     long expectedOffset;
     int requiredEpoch;
+
+    /** The transaction that a produce request's batch belongs to; negative for none. */
+    int transactionNumber = -1;
+
+    /** The marker that a produce request has in place of a batch. */
+    @Nullable
+    TransactionMarker marker;
     /** Holds the batches at {@link #index}; valid only during this event. */
     @Nullable
     DirectBuffer buffer;
@@ -165,6 +173,8 @@ final class ReplicationEvent {
         appended = false;
         appendTimeMs = -1;
         isConditional = false;
+        transactionNumber = -1;
+        marker = null;
         replied = false;
         roleChanged = false;
         stateChanged = false;

@@ -21,9 +21,11 @@ import io.tidemark.wire.sbe.DescribeBrokerReplyEncoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
+import io.tidemark.wire.sbe.MarkerRequestDecoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
+import io.tidemark.wire.sbe.ProducersRequestDecoder;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -67,13 +69,18 @@ final class RequestAuthorization {
                 ProduceRequestDecoder request = reader.produceRequest(buffer, index, length);
                 yield admitProduce(
                         request.correlationId(),
-                        topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+                        checkTopic(
+                                Right.WRITE, topic(request.topicIdHigh(), request.topicIdLow(), request.partition())));
             }
+            case MarkerRequestDecoder.TEMPLATE_ID ->
+                admitProduce(reader.markerRequest(buffer, index, length).correlationId(), checkCluster(Right.ADMIN));
+            case ProducersRequestDecoder.TEMPLATE_ID -> admitProducers(reader.producersRequest(buffer, index, length));
             case ConditionalProduceRequestDecoder.TEMPLATE_ID -> {
                 ConditionalProduceRequestDecoder request = reader.conditionalProduceRequest(buffer, index, length);
                 yield admitProduce(
                         request.correlationId(),
-                        topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+                        checkTopic(
+                                Right.WRITE, topic(request.topicIdHigh(), request.topicIdLow(), request.partition())));
             }
             case ConsumeRequestDecoder.TEMPLATE_ID -> {
                 ConsumeRequestDecoder request = reader.consumeRequest(buffer, index, length);
@@ -106,8 +113,15 @@ final class RequestAuthorization {
         return topic == null ? null : caller.check(right, ResourceType.TOPIC, topic);
     }
 
-    private boolean admitProduce(long correlationId, @Nullable String topic) {
-        String denial = checkTopic(Right.WRITE, topic);
+    private boolean admitProducers(ProducersRequestDecoder request) {
+        String denial = checkTopic(Right.READ, topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+        if (denial != null) {
+            ProducersReplies.reject(source, request.correlationId(), ErrorCode.AUTHORIZATION_FAILED);
+        }
+        return denial == null;
+    }
+
+    private boolean admitProduce(long correlationId, @Nullable String denial) {
         if (denial != null) {
             writer.produceReply()
                     .correlationId(correlationId)
@@ -133,7 +147,9 @@ final class RequestAuthorization {
                     .lostAfterEpoch(-1)
                     .safeBelow(-1)
                     .removedBelow(-1)
-                    .message(denial);
+                    .lastStableOffset(-1)
+                    .message(denial)
+                    .putAborted(new byte[0], 0, 0);
             send();
         }
         return denial == null;
@@ -148,6 +164,7 @@ final class RequestAuthorization {
                     .code(DENIED)
                     .logStartOffset(-1)
                     .endOffset(-1)
+                    .lastStableOffset(-1)
                     .leaderEpoch(-1)
                     .foundOffset(-1)
                     .foundTimestamp(-1)

@@ -4,7 +4,9 @@ import io.tidemark.fetch.FetchService;
 import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.log.TransactionMarker;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.TransactionTable;
 import io.tidemark.security.Principal;
 import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.Caller;
@@ -30,9 +32,11 @@ import io.tidemark.wire.sbe.FetchRequestDecoder;
 import io.tidemark.wire.sbe.HelloDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
 import io.tidemark.wire.sbe.LoginRequestDecoder;
+import io.tidemark.wire.sbe.MarkerRequestDecoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
+import io.tidemark.wire.sbe.ProducersRequestDecoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestDecoder;
 import io.tidemark.wire.sbe.WitnessReplyEncoder;
 import io.tidemark.wire.sbe.WitnessRequestDecoder;
@@ -48,6 +52,7 @@ final class RequestDispatcher {
     static final int PRODUCE_WAIT_MAX_MS = 300_000;
 
     private static final long MILLISECOND_NS = 1_000_000L;
+    private static final int MARKER_WAIT_MS = 5_000;
     private static final int WRITER_BYTES_KEPT_MAX = 256 * 1024;
 
     private final Lane lane;
@@ -124,6 +129,8 @@ final class RequestDispatcher {
         switch (template) {
             case ProduceRequestDecoder.TEMPLATE_ID -> onProduce(source, frame, event);
             case ConditionalProduceRequestDecoder.TEMPLATE_ID -> onConditionalProduce(source, frame, event);
+            case MarkerRequestDecoder.TEMPLATE_ID -> onMarker(source, frame, event);
+            case ProducersRequestDecoder.TEMPLATE_ID -> onProducers(source, frame);
             case DeleteRecordsRequestDecoder.TEMPLATE_ID -> onDeleteRecords(source, frame, event);
             case FetchRequestDecoder.TEMPLATE_ID -> onFetch(source, frame, event);
             case ConsumeRequestDecoder.TEMPLATE_ID -> onConsume(source, frame, event);
@@ -287,6 +294,7 @@ final class RequestDispatcher {
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = request.leaderEpoch();
         event.acks = request.acks();
+        event.transactionNumber = request.transactionNumber();
         acceptProduce(source, frame, event, request.topicIdHigh(), request.timeoutMs());
     }
 
@@ -307,6 +315,36 @@ final class RequestDispatcher {
                             + event.requiredEpoch);
         }
         acceptProduce(source, frame, event, request.topicIdHigh(), request.timeoutMs());
+    }
+
+    private void onMarker(InboundConnection source, Frame frame, ReplicationEvent event) {
+        MarkerRequestDecoder request = reader.markerRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        event.correlationId = request.correlationId();
+        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        event.leaderEpoch = -1;
+        event.acks = AppendStage.ACKS_ALL;
+        event.marker = new TransactionMarker(
+                request.producerId(),
+                request.producerEpoch(),
+                request.commits() == 1,
+                request.transactionNumber(),
+                request.hangingOffset());
+        if (!TransactionTable.isTransactional(request.producerId())
+                || request.producerEpoch() < 0
+                || (request.hangingOffset() < 0 && request.transactionNumber() < 1)) {
+            event.fail(ErrorCode.INVALID_REQUEST, "the marker names no transaction: " + event.marker);
+        }
+        // The groups topic takes markers too.
+        acceptProduce(source, frame, event, 0, MARKER_WAIT_MS);
+    }
+
+    private void onProducers(InboundConnection source, Frame frame) {
+        ProducersRequestDecoder request =
+                reader.producersRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        ProducersReplies.send(
+                source,
+                request.correlationId(),
+                partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition()));
     }
 
     private void acceptProduce(

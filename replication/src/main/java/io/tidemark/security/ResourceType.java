@@ -7,5 +7,7 @@ public enum ResourceType {
     /** A consumer group. */
     GROUP,
     /** The cluster. Its resource name is empty. */
-    CLUSTER
+    CLUSTER,
+    /** A transactional id. */
+    TRANSACTION
 }

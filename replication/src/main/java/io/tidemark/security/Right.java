@@ -6,8 +6,11 @@ public enum Right {
     DESCRIBE,
     /** Consume a topic; join a group and commit its offsets. */
     READ,
-    /** Produce to a topic. */
+    /** Produce to a topic; run transactions with an id. */
     WRITE,
-    /** Create, alter or delete a topic or its records; delete a group; move replicas and leaders in the cluster. */
+    /**
+     * Create, alter or delete a topic or its records; delete a group; abort a transaction; move replicas and leaders in
+     * the cluster.
+     */
     ADMIN
 }

@@ -8,6 +8,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.TransactionRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,8 @@ final class CommitDurability {
         String found = null;
         if (request instanceof GroupRequest.Commit commit) {
             found = shortfall(commit.offsets(), own, image);
+        } else if (request instanceof TransactionRequest.Add add) {
+            found = shortfall(add.partitions(), own, image);
         } else if (request instanceof GroupRequest.DeleteOffsets delete) {
             found = shortfall(delete.offsets(), own, image);
         } else if (request instanceof GroupRequest.Delete && own.durability() != Durability.FSYNCED) {

@@ -9,6 +9,7 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.WireFormatException;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,9 @@ final class GroupAuthorization {
         if (request instanceof GroupRequest.ListGroups) {
             return null;
         }
+        if (request instanceof TransactionRequest transactional) {
+            return checkTransaction(caller, transactional, image);
+        }
         Right right = RIGHTS.get(request.getClass());
         if (right == null) {
             throw new WireFormatException(
@@ -43,7 +47,27 @@ final class GroupAuthorization {
         String denial = caller.check(right, ResourceType.GROUP, request.group());
         List<GroupOffset> offsets = offsetsOf(request);
         for (int i = 0; denial == null && i < offsets.size(); i++) {
-            denial = checkTopic(caller, offsets.get(i), image);
+            denial = checkTopic(caller, Right.READ, offsets.get(i), image);
+        }
+        return denial;
+    }
+
+    private static @Nullable String checkTransaction(Caller caller, TransactionRequest request, ClusterImage image) {
+        if (request instanceof TransactionRequest.ListTransactions) {
+            return null;
+        }
+        if (request instanceof TransactionRequest.Resolve) {
+            return caller.check(Right.ADMIN, ResourceType.CLUSTER, "");
+        }
+        Right right = request.isFind() || request instanceof TransactionRequest.DescribeTransaction
+                ? Right.DESCRIBE
+                : request instanceof TransactionRequest.Abort ? Right.ADMIN : Right.WRITE;
+        String denial = caller.check(right, ResourceType.TRANSACTION, request.id());
+        if (denial == null && !request.consumerGroup().isEmpty()) {
+            denial = caller.check(Right.READ, ResourceType.GROUP, request.consumerGroup());
+        }
+        for (int i = 0; denial == null && i < request.partitions().size(); i++) {
+            denial = checkTopic(caller, Right.WRITE, request.partitions().get(i), image);
         }
         return denial;
     }
@@ -56,12 +80,12 @@ final class GroupAuthorization {
     }
 
     /** Offsets are stored by topic id, which need not belong to the name that the client sent. */
-    private static @Nullable String checkTopic(Caller caller, GroupOffset offset, ClusterImage image) {
-        String denial = caller.check(Right.READ, ResourceType.TOPIC, offset.topic());
+    private static @Nullable String checkTopic(Caller caller, Right right, GroupOffset offset, ClusterImage image) {
+        String denial = caller.check(right, ResourceType.TOPIC, offset.topic());
         String actual = image.topic(offset.topicId()).map(TopicState::name).orElse(offset.topic());
         return denial != null || actual.equals(offset.topic())
                 ? denial
-                : caller.check(Right.READ, ResourceType.TOPIC, actual);
+                : caller.check(right, ResourceType.TOPIC, actual);
     }
 
     /** Applies the caller's rights at the time of the reply. Joins and syncs may have waited for minutes. */
@@ -76,6 +100,11 @@ final class GroupAuthorization {
                             .filter(group -> caller.maySee(ResourceType.GROUP, group.group()))
                             .toList(),
                     List.of());
+        }
+        if (request instanceof TransactionRequest.ListTransactions) {
+            return reply.withTransactions(reply.transactions().stream()
+                    .filter(transaction -> caller.maySee(ResourceType.TRANSACTION, transaction.id()))
+                    .toList());
         }
         return reply.withOffsets(reply.offsets().stream()
                 .map(offset -> caller.maySee(ResourceType.TOPIC, offset.topic())

@@ -7,6 +7,7 @@ import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
 import java.util.List;
 
@@ -54,7 +55,9 @@ final class GroupExchange {
     boolean isRead() {
         return request instanceof GroupRequest.FetchOffsets
                 || request instanceof GroupRequest.Describe
-                || request instanceof GroupRequest.ListGroups;
+                || request instanceof GroupRequest.ListGroups
+                || request instanceof TransactionRequest.DescribeTransaction
+                || request instanceof TransactionRequest.ListTransactions;
     }
 
     /** Estimates the size of the request and this reply together. */

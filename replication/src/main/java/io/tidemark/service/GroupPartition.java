@@ -7,12 +7,14 @@ import io.tidemark.image.TopicState;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.TransactionMarker;
 import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LedReplica;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupReply.Location;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.TransactionRequest;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,7 +23,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a coordinator while the lane leads its partition in one epoch. Loads it, and holds its replies until the
+ * Runs the coordinators while the lane leads its partition in one epoch. Loads them, and holds their replies until the
  * records that they reflect are committed. Owned by the lane.
  */
 final class GroupPartition {
@@ -35,6 +37,7 @@ final class GroupPartition {
 
     private record Held(GroupExchange exchange, GroupReply reply, long bytes, long endOffset, long deadlineNs) {}
 
+    private final GroupService.Shared shared;
     private final LaneContext context;
     private final LongSupplier clock;
     private final LedReplica replica;
@@ -49,21 +52,19 @@ final class GroupPartition {
     private @Nullable GroupReply loading;
 
     private GroupCoordinator coordinator;
+    private PartitionTransactions transactions;
     private long loadAtNs;
     private long heldBytes;
 
-    GroupPartition(
-            LaneContext context,
-            GroupSettings settings,
-            LongSupplier clock,
-            LedReplica replica,
-            GroupPartitionLog log,
-            GroupWarnings warnings) {
-        this.context = context;
-        this.clock = clock;
+    GroupPartition(GroupService.Shared shared, LedReplica replica, GroupPartitionLog log) {
+        GroupSettings settings = shared.settings();
+        this.shared = shared;
+        this.context = shared.context();
+        this.clock = shared.clock();
         this.replica = replica;
         this.log = log;
-        this.warnings = warnings;
+        this.warnings = shared.warnings();
+        transactions = new PartitionTransactions(shared, replica, log, this::nowMs);
         coordinator = new GroupCoordinator(replica.leaderEpoch(), settings, log, warnings, this::partitionCount);
         long share = settings.memory().limitBytes() / MEMORY_PER_HELD_BYTE;
         heldBytesMax = Math.max(HELD_BYTES_MIN, Math.min(HELD_BYTES_MAX, share));
@@ -110,7 +111,11 @@ final class GroupPartition {
 
     private void handle(GroupExchange exchange) {
         try {
-            coordinator.handle(exchange.request, reply -> hold(exchange, reply), nowMs());
+            if (exchange.request instanceof TransactionRequest request) {
+                transactions.coordinator.handle(request, reply -> hold(exchange, reply), nowMs());
+            } else {
+                coordinator.handle(exchange.request, reply -> hold(exchange, reply), nowMs());
+            }
             exchange.dropAssignments();
         } catch (OutOfMemoryError e) {
             if (exchange.isRead()) {
@@ -125,7 +130,9 @@ final class GroupPartition {
     /** A change may be half done, so the groups are loaded again as after a failover. */
     private void reload(OutOfMemoryError cause) {
         coordinator.close();
+        transactions.close();
         coordinator = coordinator.successor();
+        transactions = new PartitionTransactions(shared, replica, log, this::nowMs);
         log.rewind();
         loading = GroupExchange.OUT_OF_MEMORY;
         loadAtNs = clock.getAsLong() + LOAD_RETRY_NS;
@@ -136,6 +143,7 @@ final class GroupPartition {
     private void hold(GroupExchange exchange, GroupReply reply) {
         // These reveal nothing stored. Delaying heartbeats would let a slow follower expire sessions.
         if (exchange.request instanceof GroupRequest.Heartbeat
+                || (exchange.request instanceof TransactionRequest.Verify && reply.code() == ErrorCode.NONE)
                 || reply.code().retriable()
                 || reply.code() == ErrorCode.MEMBER_ID_REQUIRED) {
             send(exchange, reply);
@@ -151,7 +159,15 @@ final class GroupPartition {
         return held.remove();
     }
 
+    /** A coordinator that is loading finds the marker in the log. */
+    void onMarker(TransactionMarker marker) {
+        if (loading == null && isLeading()) {
+            coordinator.onMarker(marker.producerId(), marker.commits(), nowMs());
+        }
+    }
+
     void sendCommitted() {
+        transactions.onProgress();
         while (!held.isEmpty() && held.element().endOffset <= replica.highWatermark()) {
             Held next = removeHeld();
             GroupReply obstacle = obstacle(next.exchange.request);
@@ -164,6 +180,12 @@ final class GroupPartition {
         if (!isLeased(request)) {
             return leaseLost();
         }
+        GroupReply unknown = request instanceof TransactionRequest.Add add
+                ? PartitionTransactions.checkPartitions(add, context.image().get())
+                : null;
+        if (unknown != null) {
+            return unknown;
+        }
         String shortfall = CommitDurability.shortfall(
                 request, replica.state(), context.image().get());
         return shortfall == null ? null : error(ErrorCode.COORDINATOR_NOT_AVAILABLE, shortfall);
@@ -171,7 +193,11 @@ final class GroupPartition {
 
     /** Without a lease another coordinator may have newer offsets, so at most the current members may continue. */
     private boolean isLeased(GroupRequest request) {
-        return (request instanceof GroupRequest.Commit || request instanceof GroupRequest.Heartbeat)
+        return (request instanceof GroupRequest.Commit
+                        || request instanceof GroupRequest.Heartbeat
+                        || request instanceof TransactionRequest.Add
+                        || request instanceof TransactionRequest.Verify
+                        || request instanceof TransactionRequest.End)
                 ? replica.mayAcknowledge()
                 : replica.hasLease();
     }
@@ -181,7 +207,8 @@ final class GroupPartition {
             return loadAtNs;
         }
         return Math.min(
-                coordinator.deadlineMs() * MILLISECOND_NS, held.isEmpty() ? Long.MAX_VALUE : held.element().deadlineNs);
+                Math.min(coordinator.deadlineMs(), transactions.coordinator.deadlineMs()) * MILLISECOND_NS,
+                held.isEmpty() ? Long.MAX_VALUE : held.element().deadlineNs);
     }
 
     void onTime(long nowNs) {
@@ -201,6 +228,9 @@ final class GroupPartition {
             coordinator.onTime(
                     nowMs(), topicId -> !isCurrent || image.topic(topicId).isPresent());
         }
+        if (loading == null) {
+            transactions.coordinator.onTime(nowMs());
+        }
         while (!held.isEmpty() && nowNs >= held.element().deadlineNs) {
             send(
                     removeHeld().exchange,
@@ -212,9 +242,10 @@ final class GroupPartition {
         try {
             if (!log.prepareSlice()) {
                 loadAtNs = nowNs + DISK_POLL_NS;
-            } else if (log.loadSlice(coordinator)) {
+            } else if (log.loadSlice(coordinator, transactions.coordinator, nowMs())) {
                 loading = null;
                 coordinator.start(nowMs());
+                transactions.coordinator.start(nowMs());
             }
         } catch (StorageException | InvalidBatchException | OffsetOutOfRangeException e) {
             // Serving a part of the log would reset consumers.
@@ -226,6 +257,7 @@ final class GroupPartition {
     /** Makes the senders of all open requests look for the next coordinator. */
     void close() {
         coordinator.close();
+        transactions.close();
         failOpen(error(ErrorCode.NOT_COORDINATOR, "the broker is no longer the coordinator"));
     }
 

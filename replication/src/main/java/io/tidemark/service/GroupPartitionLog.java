@@ -1,15 +1,19 @@
 package io.tidemark.service;
 
+import io.tidemark.coordination.Entry;
 import io.tidemark.group.GroupCoordinator;
 import io.tidemark.group.GroupLog;
+import io.tidemark.group.TransactionCoordinator;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.TransactionMarker;
 import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LedReplica;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.TransactionRef;
 import java.nio.ByteOrder;
 import java.util.List;
 import org.agrona.concurrent.EpochClock;
@@ -56,9 +60,10 @@ final class GroupPartitionLog implements GroupLog {
      *
      * @throws StorageException if the slice is unreadable; the call can be repeated
      */
-    boolean loadSlice(GroupCoordinator coordinator) {
+    boolean loadSlice(GroupCoordinator groups, TransactionCoordinator transactions, long nowMs) {
         long endOffset = replica.logEndOffset();
-        loadedTo = replica.read(loadedTo, endOffset, LOAD_SLICE_BYTES, batch -> replay(batch, coordinator));
+        loadedTo = replica.read(
+                loadedTo, endOffset, LOAD_SLICE_BYTES, batch -> replay(batch, groups, transactions, nowMs));
         return loadedTo >= endOffset;
     }
 
@@ -67,12 +72,20 @@ final class GroupPartitionLog implements GroupLog {
         loadedTo = 0;
     }
 
-    private void replay(RecordBatch batch, GroupCoordinator coordinator) {
+    private void replay(RecordBatch batch, GroupCoordinator groups, TransactionCoordinator transactions, long nowMs) {
         batch.ensureValid();
+        TransactionMarker marker = TransactionMarker.of(batch);
+        if (marker != null) {
+            groups.onMarker(marker.producerId(), marker.commits(), nowMs);
+            return;
+        }
         RecordCursor records = batch.records();
         while (records.next()) {
             Entry entry = new Entry(records.key(), records.valueLength() < 0 ? null : records.value());
-            if (!coordinator.replay(entry) && Integer.bitCount(++skipped) == 1) {
+            boolean isKnown = batch.isTransactional()
+                    ? groups.replayPending(entry, batch.producerId())
+                    : groups.replay(entry) || transactions.replay(entry);
+            if (!isKnown && Integer.bitCount(++skipped) == 1) {
                 LOG.warn(
                         "Skipping a group record of unknown format: partition={}, offset={}, skipped={}",
                         replica.name(),
@@ -83,7 +96,11 @@ final class GroupPartitionLog implements GroupLog {
     }
 
     @Override
-    public Result append(List<Entry> entries) {
+    public Result append(List<Entry> entries, TransactionRef transaction) {
+        ErrorCode admitted = transaction.isNone() ? ErrorCode.NONE : replica.admit(transaction);
+        if (admitted != ErrorCode.NONE) {
+            return new Result(0, GroupReply.of(admitted, admitted.text() + ": producerId=" + transaction.producerId()));
+        }
         long bytes = 0;
         for (Entry entry : entries) {
             long bound = BATCH_HEADER_BYTES + BatchBuilder.sizeBound(entry.key().length, valueLength(entry));
@@ -107,7 +124,7 @@ final class GroupPartitionLog implements GroupLog {
                 }
                 batch.append(timestamp, entry.key(), entry.value());
             }
-            batch.build(-1, (short) -1, -1);
+            batch.transactional(!transaction.isNone()).build(transaction.producerId(), transaction.epoch(), -1);
             // The checksum covers neither field.
             UnsafeBuffer placed = new UnsafeBuffer(batch.buffer(), 0, batch.length());
             placed.putLong(BASE_OFFSET_INDEX, replica.logEndOffset(), ByteOrder.BIG_ENDIAN);

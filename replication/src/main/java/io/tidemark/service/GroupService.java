@@ -1,15 +1,19 @@
 package io.tidemark.service;
 
+import io.tidemark.client.Client;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.TransactionMarker;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.TransactionTable;
 import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LaneService;
 import io.tidemark.pipeline.LedReplica;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.Frame;
+import io.tidemark.transport.local.LocalLane;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
@@ -19,6 +23,7 @@ import io.tidemark.wire.GroupsTopic;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.PartitionLanes;
+import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,29 +31,42 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes group requests to the lane's coordinators, and redirects the others. Coordinators run between batches, so that
- * their appends can pass through the stages like any other. Owned by the lane.
+ * Passes the requests of groups and transactions to the lane's coordinators, and redirects the others. Coordinators run
+ * between batches, so that their appends can pass through the stages like any other. Owned by the lane.
  */
 public final class GroupService implements LaneService {
     private final LaneContext context;
-    private final GroupSettings settings;
-    private final LongSupplier clock;
-    private final GroupWarnings warnings;
+    private final Shared shared;
+    private final HangingTransactions hanging;
     private final GroupBatchMemory batchMemory = new GroupBatchMemory();
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private final List<GroupPartition> led = new ArrayList<>();
 
-    private GroupService(LaneContext context, GroupSettings settings, LongSupplier clock) {
-        this.context = context;
-        this.settings = settings;
-        this.clock = clock;
-        warnings = new GroupWarnings(context.config().brokerId(), clock);
+    /** What the coordinators of one lane share. */
+    record Shared(
+            LaneContext context,
+            GroupSettings settings,
+            LongSupplier clock,
+            GroupWarnings warnings,
+            LeaderRequests requests) {}
+
+    private GroupService(Shared shared) {
+        this.shared = shared;
+        this.context = shared.context;
+        this.hanging = new HangingTransactions(context, shared.requests);
     }
 
-    /** Returns a factory whose services share the settings and their memory budget. */
-    public static LaneService.Factory factory(GroupSettings settings) {
-        return (context, clock) -> new GroupService(context, settings, clock);
+    /**
+     * Returns a factory whose services share the settings and their memory. The lanes may be added to the list later.
+     */
+    public static LaneService.Factory factory(GroupSettings settings, List<? extends LocalLane> lanes) {
+        return (context, transport, clock) -> new GroupService(new Shared(
+                context,
+                settings,
+                clock,
+                new GroupWarnings(context.config().brokerId(), clock),
+                new LeaderRequests(context, transport, lanes, clock)));
     }
 
     @Override
@@ -60,8 +78,27 @@ public final class GroupService implements LaneService {
     public void onLeading(LedReplica replica) {
         if (GroupsTopic.hasId(replica.id().topicId())) {
             GroupPartitionLog log = new GroupPartitionLog(replica, context, batchMemory);
-            led.add(new GroupPartition(context, settings, clock, replica, log, warnings));
+            led.add(new GroupPartition(shared, replica, log));
         }
+    }
+
+    @Override
+    public void onMarker(PartitionId partition, TransactionMarker marker) {
+        for (GroupPartition coordinator : led) {
+            if (GroupsTopic.hasId(partition.topicId()) && coordinator.number() == partition.partition()) {
+                coordinator.onMarker(marker);
+            }
+        }
+    }
+
+    @Override
+    public void onLongTransaction(PartitionId partition, TransactionTable.Producer open) {
+        hanging.check(partition, open);
+    }
+
+    @Override
+    public int poll() {
+        return shared.requests.poll();
     }
 
     /** Returns false if the request must go to this broker's controller, which creates the groups topic. */
@@ -82,19 +119,24 @@ public final class GroupService implements LaneService {
                             + message.groupsPartition());
         } else if (denial != null) {
             reply = GroupReply.of(ErrorCode.AUTHORIZATION_FAILED, denial);
+        } else if (!olderBrokers(request).isEmpty()) {
+            reply = GroupReply.of(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "transactions need release 0.4 on every broker: olderBrokers=" + olderBrokers(request)
+                            + "; finish the upgrade first");
         } else if (noRoom != null || source.isOverfull()) {
             reply = GroupReply.of(ErrorCode.BACK_PRESSURE, noRoom == null ? ErrorCode.BACK_PRESSURE.text() : noRoom);
         } else {
             for (GroupPartition partition : led) {
-                if (partition.number() == request.groupsPartition()
-                        && partition.isLeading()
-                        && !(request instanceof GroupRequest.Find)) {
+                if (partition.number() == request.groupsPartition() && partition.isLeading() && !request.isFind()) {
                     partition.enqueue(new GroupExchange(request, source, message, writer));
                     return true;
                 }
             }
             reply = redirect(request);
-            if (reply == null && caller != null && request instanceof GroupRequest.ListGroups) {
+            if (reply == null
+                    && (request instanceof TransactionRequest.ListTransactions
+                            || (caller != null && request instanceof GroupRequest.ListGroups))) {
                 // Listing needs no right, so it must not create the groups topic.
                 reply = GroupReply.OK;
             }
@@ -106,13 +148,30 @@ public final class GroupService implements LaneService {
         return reply != null;
     }
 
-    private @Nullable GroupReply redirect(GroupRequest request) {
-        ClusterImage image = context.image().get();
-        int self = context.config().brokerId();
-        TopicState topic = image.topic(GroupsTopic.NAME)
+    /** An older leader would store a transaction's records without its rules. Open transactions may still end. */
+    private List<Integer> olderBrokers(GroupRequest request) {
+        if (!(request instanceof TransactionRequest.FindTransaction
+                || request instanceof TransactionRequest.Init
+                || request instanceof TransactionRequest.Add)) {
+            return List.of();
+        }
+        return context.image().get().brokers().values().stream()
+                .filter(broker -> broker.schemaVersion() < TransactionRequest.SINCE_VERSION)
+                .map(BrokerRegistration::broker)
+                .toList();
+    }
+
+    static @Nullable TopicState groupsTopic(ClusterImage image) {
+        return image.topic(GroupsTopic.NAME)
                 .filter(TopicState::isInternal)
                 .or(() -> image.topics().stream().filter(TopicState::isInternal).findFirst())
                 .orElse(null);
+    }
+
+    private @Nullable GroupReply redirect(GroupRequest request) {
+        ClusterImage image = context.image().get();
+        int self = context.config().brokerId();
+        TopicState topic = groupsTopic(image);
         if (topic == null) {
             return image.controllerBroker() == self
                     ? null
@@ -124,7 +183,7 @@ public final class GroupService implements LaneService {
                 .map(known -> known.state().leader().broker())
                 .orElse(-1);
         Location location = locate(image, leader, id);
-        if (request instanceof GroupRequest.Find && !location.equals(Location.UNKNOWN)) {
+        if (request.isFind() && !location.equals(Location.UNKNOWN)) {
             return GroupReply.OK.withCoordinator(location);
         }
         // A fenced broker's metadata may still name it, and must not keep the client from asking others.
@@ -169,11 +228,12 @@ public final class GroupService implements LaneService {
         for (int i = 0; i < led.size(); i++) {
             led.get(i).sendCommitted();
         }
+        shared.requests.flush();
     }
 
     @Override
     public int onTime(long nowNs) {
-        int work = 0;
+        int work = shared.requests.onTime(nowNs);
         for (int i = 0; i < led.size(); i++) {
             GroupPartition partition = led.get(i);
             if (partition.isLeading() && nowNs >= partition.deadlineNs()) {
@@ -186,7 +246,7 @@ public final class GroupService implements LaneService {
 
     @Override
     public long deadlineNs() {
-        long deadlineNs = Long.MAX_VALUE;
+        long deadlineNs = shared.requests.deadlineNs();
         for (int i = 0; i < led.size(); i++) {
             deadlineNs = Math.min(deadlineNs, led.get(i).deadlineNs());
         }
@@ -197,5 +257,6 @@ public final class GroupService implements LaneService {
     public void close() {
         led.forEach(GroupPartition::close);
         led.clear();
+        shared.requests.close();
     }
 }

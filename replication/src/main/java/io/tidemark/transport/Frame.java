@@ -18,6 +18,8 @@ public final class Frame {
     private int headerLength;
     private int payloadLength;
     private @Nullable LogSlice lease;
+    private int bytesToFollow;
+    private int nextPartBytes;
 
     /**
      * Wraps a frame whose lengths are already validated. {@code index} is that of the header, after the length fields.
@@ -28,6 +30,8 @@ public final class Frame {
         headerLength = headerBytes;
         payloadLength = payloadBytes;
         lease = null;
+        bytesToFollow = 0;
+        nextPartBytes = 0;
         return this;
     }
 
@@ -63,6 +67,25 @@ public final class Frame {
     /** Returns the template id as received, which may be unknown. */
     public int templateId() {
         return FrameDescriptor.templateId(buffer, headerIndex);
+    }
+
+    /** Returns how much of the request follows in further frames; see {@link RawConnection}. */
+    public int bytesToFollow() {
+        return bytesToFollow;
+    }
+
+    Frame followedBy(int bytes) {
+        bytesToFollow = bytes;
+        return this;
+    }
+
+    /** Asks for the size of the next part. It has at least a few kilobytes, unless it is the last. */
+    public void nextPartBytes(int bytes) {
+        nextPartBytes = bytes;
+    }
+
+    int nextPartBytes() {
+        return nextPartBytes;
     }
 
     /** Sets the batches of an in-process reply, which has no payload in {@link #buffer()}. */

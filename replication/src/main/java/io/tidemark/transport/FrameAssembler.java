@@ -16,6 +16,10 @@ final class FrameAssembler {
     private static final int GATHER_KEPT_MAX = 1 << 20;
 
     private static final int GATHER_MIN = 2 * 1024;
+    private static final int PART_BYTES_MIN = 4 * 1024;
+
+    /** The first bytes of TLS and HTTP read as a larger length. */
+    private static final int DIVIDED_BYTES_MAX = 256 << 20;
 
     private final Framing framing;
     private final FrameSink sink;
@@ -23,6 +27,11 @@ final class FrameAssembler {
     private final UnsafeBuffer gather = new UnsafeBuffer(new byte[0]);
     private int frameLengthMax;
     private int gathered;
+
+    /** What remains of a request that is delivered in parts, and the size of its next part. */
+    private int dividedBytes;
+
+    private int partBytes;
 
     FrameAssembler(int frameLengthMax, FrameSink sink) {
         this(Framing.NATIVE, frameLengthMax, sink);
@@ -104,7 +113,7 @@ final class FrameAssembler {
         if (gathered < Integer.BYTES) {
             return 0;
         }
-        final int frameLength = framing.length(gather, 0);
+        final int frameLength = lengthAt(gather, 0);
         return frameLength > gathered - Integer.BYTES && frameLength <= frameLengthMax
                 ? Integer.BYTES + frameLength
                 : 0;
@@ -136,7 +145,7 @@ final class FrameAssembler {
             if (gathered >= Integer.BYTES && gathered == firstFrameEnd()) {
                 // Clear first, so that the frame is not delivered twice whatever the handler does.
                 gathered = 0;
-                deliver(gather, 0, framing.length(gather, 0));
+                deliver(gather, 0, lengthAt(gather, 0));
                 shrink();
                 return at;
             }
@@ -145,7 +154,7 @@ final class FrameAssembler {
     }
 
     private int firstFrameEnd() {
-        final int frameLength = framing.length(gather, 0);
+        final int frameLength = lengthAt(gather, 0);
         framing.check(frameLength, frameLengthMax);
         return Integer.BYTES + frameLength;
     }
@@ -153,7 +162,7 @@ final class FrameAssembler {
     private int handOver(DirectBuffer source, int from, int limit) {
         int at = from;
         while (limit - at >= Integer.BYTES && sink.takesFrames()) {
-            final int frameLength = framing.length(source, at);
+            final int frameLength = lengthAt(source, at);
             framing.check(frameLength, frameLengthMax);
             if (limit - at - Integer.BYTES < frameLength) {
                 break;
@@ -165,7 +174,38 @@ final class FrameAssembler {
     }
 
     private void deliver(DirectBuffer source, int index, int frameLength) {
-        sink.onFrame(framing.wrap(frame, source, index, frameLength));
+        if (dividedBytes > 0) {
+            deliverPart(frame.wrap(source, index, 0, partBytes), dividedBytes - partBytes);
+        } else if (framing == Framing.RAW && framing.length(source, index) > frameLength) {
+            deliverPart(framing.wrap(frame, source, index, frameLength), framing.length(source, index) - frameLength);
+        } else {
+            sink.onFrame(framing.wrap(frame, source, index, frameLength));
+        }
+    }
+
+    private void deliverPart(Frame part, int bytesToFollow) {
+        dividedBytes = bytesToFollow;
+        try {
+            sink.onFrame(part.followedBy(bytesToFollow));
+        } finally {
+            // No part is shorter than a length field.
+            final int wanted =
+                    Math.max(PART_BYTES_MIN, Math.min(frameLengthMax - PART_BYTES_MIN, part.nextPartBytes()));
+            partBytes = bytesToFollow - wanted <= Integer.BYTES ? bytesToFollow : wanted;
+        }
+    }
+
+    /** Returns the size of the next frame or part, without four bytes for a length field. */
+    private int lengthAt(DirectBuffer source, int index) {
+        if (dividedBytes > 0) {
+            return partBytes - Integer.BYTES;
+        }
+        final int length = framing.length(source, index);
+        final boolean isDivided = length > frameLengthMax
+                && length <= DIVIDED_BYTES_MAX
+                && framing == Framing.RAW
+                && frameLengthMax > MemoryAccount.SMALL_FRAME_BYTES;
+        return isDivided ? PART_BYTES_MIN : length;
     }
 
     private void gather(DirectBuffer chunk, int index, int length) {

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An accepted connection of another protocol, whose requests start with a big-endian length. It opens when the first
  * bytes arrive. If the peer closes it, frames held by a pause are still delivered before the close is.
+ *
+ * <p>After the login, a request above the limit of a frame arrives in parts, for up to 256 MiB. Each part but the last
+ * has {@link Frame#bytesToFollow}.
  */
 public interface RawConnection extends Connection {
     /** Copies bytes to the send buffer, without framing. */

@@ -207,6 +207,11 @@ public final class ReplyMemory {
             return wouldExceedShare(moreBytes, 7);
         }
 
+        /** Returns whether so many more bytes would take the budget above a quarter. For memory that is optional. */
+        public boolean wouldBeShort(long moreBytes) {
+            return budget != null && budget.usedBytes() + moreBytes > budget.limitBytes / 4;
+        }
+
         private boolean wouldExceedShare(long moreBytes, int eighths) {
             return budget != null
                     && budget.usedBytes() + moreBytes > budget.limitBytes / 8 * eighths

@@ -112,7 +112,19 @@ public enum ErrorCode {
     /** A record's timestamp is further from the leader's clock than its topic allows. */
     INVALID_TIMESTAMP(51, false, "a record's timestamp is outside the limits of its topic"),
     /** The request is valid, but needs brokers that are not running. */
-    TOO_FEW_BROKERS(52, true, "the request needs brokers that are not running; nothing was changed");
+    TOO_FEW_BROKERS(52, true, "the request needs brokers that are not running; nothing was changed"),
+    /** A newer producer has the same transactional id. */
+    PRODUCER_FENCED(53, false, "a newer producer has the same transactional id"),
+    /** The request does not fit the state of the transaction, which has usually ended. */
+    INVALID_TRANSACTION_STATE(54, false, "the request does not fit the state of the transaction"),
+    /** The producer's previous transaction is still being ended. */
+    CONCURRENT_TRANSACTIONS(55, true, "the previous transaction is still being ended"),
+    /** The coordinator does not know the transactional id with this producer id. */
+    UNKNOWN_TRANSACTIONAL_ID(56, false, "the coordinator does not know the transactional id"),
+    /** The transaction timeout is out of range. */
+    INVALID_TRANSACTION_TIMEOUT(57, false, "the transaction timeout is out of range"),
+    /** The transaction was aborted: by its timeout, an operator or its producer. */
+    TRANSACTION_ABORTED(58, false, "the transaction was aborted");
 
     private static final ErrorCode[] CODES = values();
 
@@ -150,7 +162,7 @@ public enum ErrorCode {
 
     /** Returns this code, or a general one if the peer's schema version lacks it. */
     public ErrorCode forPeer(int schemaVersion) {
-        if (this == TOO_FEW_BROKERS) {
+        if (code >= TOO_FEW_BROKERS.code) {
             // Older peers would repeat the request until it times out, and then report an unknown outcome.
             return schemaVersion >= 3 ? this : INVALID_REQUEST;
         }

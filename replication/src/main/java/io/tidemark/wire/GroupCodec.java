@@ -28,7 +28,16 @@ public final class GroupCodec {
             GroupRequest.Describe.class,
             GroupRequest.ListGroups.class,
             GroupRequest.Delete.class,
-            GroupRequest.DeleteOffsets.class);
+            GroupRequest.DeleteOffsets.class,
+            TransactionRequest.FindTransaction.class,
+            TransactionRequest.Init.class,
+            TransactionRequest.Add.class,
+            TransactionRequest.Verify.class,
+            TransactionRequest.End.class,
+            TransactionRequest.Abort.class,
+            TransactionRequest.Resolve.class,
+            TransactionRequest.DescribeTransaction.class,
+            TransactionRequest.ListTransactions.class);
 
     private GroupCodec() {}
 
@@ -52,6 +61,9 @@ public final class GroupCodec {
             offsets = commit.offsets();
         } else if (request instanceof GroupRequest.DeleteOffsets delete) {
             offsets = delete.offsets();
+        } else if (request instanceof TransactionRequest transactional) {
+            member = new Membership(transactional.consumerGroup(), "", -1);
+            offsets = transactional.partitions();
         }
         GroupRequestEncoder out = writer.groupRequest()
                 .correlationId(correlationId)
@@ -60,6 +72,7 @@ public final class GroupCodec {
                 .sessionTimeoutMs(join == null ? 0 : join.sessionTimeoutMs())
                 .rebalanceTimeoutMs(join == null ? 0 : join.rebalanceTimeoutMs())
                 .groupsPartition(request.groupsPartition());
+        encodeTransaction(request, out);
         GroupRequestEncoder.EntriesEncoder entriesOut = out.entriesCount(entries.size());
         for (Entry entry : entries) {
             entriesOut.next().name(entry.name()).putContent(entry.content(), 0, entry.content().length);
@@ -84,6 +97,53 @@ public final class GroupCodec {
                 .protocolType(join == null ? "" : join.protocolType());
     }
 
+    private static void encodeTransaction(GroupRequest request, GroupRequestEncoder out) {
+        TransactionRef ref = request instanceof TransactionRequest transactional
+                ? transactional.transaction()
+                : request instanceof GroupRequest.Commit commit ? commit.transaction() : TransactionRef.NONE;
+        boolean flag = (request instanceof GroupRequest.FetchOffsets fetch && fetch.marksUnstable())
+                || (request instanceof TransactionRequest.End end && end.commits())
+                || (request instanceof TransactionRequest.Resolve resolve && resolve.aborts());
+        out.producerId(ref.producerId())
+                .producerEpoch(ref.epoch())
+                .transactionNumber(ref.number())
+                .flag((short) (flag ? 1 : 0));
+        if (request instanceof TransactionRequest.Init init) {
+            out.sessionTimeoutMs(init.timeoutMs());
+        }
+    }
+
+    private static void encodeGroups(GroupReply reply, GroupReplyEncoder out) {
+        GroupReplyEncoder.GroupsEncoder groups =
+                out.groupsCount(reply.groups().size() + reply.transactions().size());
+        for (GroupReply.Summary group : reply.groups()) {
+            groups.next()
+                    .generation(group.generation())
+                    .producerId(-1)
+                    .producerEpoch((short) -1)
+                    .timeoutMs(0)
+                    .startedAtMs(-1)
+                    .groupId(group.group())
+                    .state(group.state())
+                    .protocolType(group.protocolType())
+                    .protocol(group.protocol())
+                    .leaderId(group.leaderId());
+        }
+        for (GroupReply.Transaction transaction : reply.transactions()) {
+            groups.next()
+                    .generation(transaction.ref().number())
+                    .producerId(transaction.ref().producerId())
+                    .producerEpoch(transaction.ref().epoch())
+                    .timeoutMs(transaction.timeoutMs())
+                    .startedAtMs(transaction.startedAtMs())
+                    .groupId(transaction.id())
+                    .state(transaction.state())
+                    .protocolType("")
+                    .protocol("")
+                    .leaderId("");
+        }
+    }
+
     public static void encode(MessageWriter writer, long correlationId, GroupReply reply) {
         GroupReply.Location at = reply.coordinator();
         GroupReplyEncoder out = writer.groupReply()
@@ -92,16 +152,7 @@ public final class GroupCodec {
                 .brokerId(at.brokerId())
                 .port(at.port())
                 .lane(at.lane());
-        GroupReplyEncoder.GroupsEncoder groups = out.groupsCount(reply.groups().size());
-        for (GroupReply.Summary group : reply.groups()) {
-            groups.next()
-                    .generation(group.generation())
-                    .groupId(group.group())
-                    .state(group.state())
-                    .protocolType(group.protocolType())
-                    .protocol(group.protocol())
-                    .leaderId(group.leaderId());
-        }
+        encodeGroups(reply, out);
         GroupReplyEncoder.MembersEncoder members =
                 out.membersCount(reply.members().size());
         for (GroupReply.Member member : reply.members()) {
@@ -142,6 +193,10 @@ public final class GroupCodec {
         }
         String group = in.groupId();
         Membership member = new Membership(in.memberId(), in.instanceId(), in.generation());
+        TransactionRef ref = in.producerId() < 0
+                ? TransactionRef.NONE
+                : new TransactionRef(in.producerId(), in.producerEpoch(), in.transactionNumber());
+        boolean flag = in.flag() == 1;
         return switch (in.operation()) {
             case 0 -> new GroupRequest.Find(group);
             case 1 ->
@@ -157,21 +212,38 @@ public final class GroupCodec {
             case 2 -> new GroupRequest.Sync(group, member, entries);
             case 3 -> new GroupRequest.Heartbeat(group, member);
             case 4 -> new GroupRequest.Leave(group, member.memberId(), member.instanceId());
-            case 5 -> new GroupRequest.Commit(group, member, offsets);
-            case 6 -> new GroupRequest.FetchOffsets(group);
+            case 5 -> new GroupRequest.Commit(group, member, offsets, ref);
+            case 6 -> new GroupRequest.FetchOffsets(group, flag);
             case 7 -> new GroupRequest.Describe(group);
             case 8 -> new GroupRequest.ListGroups(in.groupsPartition());
             case 9 -> new GroupRequest.Delete(group);
             case 10 -> new GroupRequest.DeleteOffsets(group, offsets);
+            case 11 -> new TransactionRequest.FindTransaction(group);
+            case 12 -> new TransactionRequest.Init(group, ref, in.sessionTimeoutMs());
+            case 13 -> new TransactionRequest.Add(group, ref, offsets, member.memberId());
+            case 14 -> new TransactionRequest.Verify(group, ref, offsets, member.memberId());
+            case 15 -> new TransactionRequest.End(group, ref, flag);
+            case 16 -> new TransactionRequest.Abort(group);
+            case 17 -> new TransactionRequest.Resolve(ref, offsets, flag);
+            case 18 -> new TransactionRequest.DescribeTransaction(group);
+            case 19 -> new TransactionRequest.ListTransactions(in.groupsPartition());
             default -> null;
         };
     }
 
     public static GroupReply decode(GroupReplyDecoder in) {
         List<GroupReply.Summary> groups = new ArrayList<>();
+        List<GroupReply.Transaction> transactions = new ArrayList<>();
         for (GroupReplyDecoder.GroupsDecoder at : in.groups()) {
-            groups.add(new GroupReply.Summary(
-                    at.groupId(), at.state(), at.generation(), at.protocolType(), at.protocol(), at.leaderId()));
+            GroupReply.Summary group = new GroupReply.Summary(
+                    at.groupId(), at.state(), at.generation(), at.protocolType(), at.protocol(), at.leaderId());
+            if (at.producerId() < 0) {
+                groups.add(group);
+            } else {
+                TransactionRef ref = new TransactionRef(at.producerId(), at.producerEpoch(), at.generation());
+                transactions.add(new GroupReply.Transaction(
+                        group.group(), ref, group.state(), at.timeoutMs(), at.startedAtMs()));
+            }
         }
         List<GroupReply.Member> members = new ArrayList<>();
         for (GroupReplyDecoder.MembersDecoder at : in.members()) {
@@ -190,7 +262,8 @@ public final class GroupCodec {
         }
         GroupReply.Location coordinator = new GroupReply.Location(in.brokerId(), in.host(), in.port(), in.lane());
         String memberId = in.memberId();
-        return new GroupReply(ErrorCode.of(in.code()), in.message(), coordinator, memberId, groups, members, offsets);
+        return new GroupReply(
+                ErrorCode.of(in.code()), in.message(), coordinator, memberId, groups, members, offsets, transactions);
     }
 
     private static byte[] bytes(int length, DataField field) {

@@ -20,6 +20,9 @@ public record GroupOffset(
     /** KafkaJS resets a group by committing -1 or -2. Other readers treat a negative offset as no offset. */
     public static final long OFFSET_MIN = -2;
 
+    /** Replaces an offset that an open transaction may change, in the reply to a request that asks for it. */
+    public static final long UNSTABLE = -3;
+
     /** Maps every negative {@code safeBelow}, such as the null value of an earlier schema, to {@link #UNCHECKED}. */
     public GroupOffset {
         safeBelow = Math.max(UNCHECKED, safeBelow);
@@ -27,6 +30,11 @@ public record GroupOffset(
 
     public GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {
         this(topic, topicId, partition, offset, leaderEpoch, metadata, UNCHECKED);
+    }
+
+    /** Names a partition of a transaction. */
+    public static GroupOffset ofPartition(String topic, UUID topicId, int partition) {
+        return new GroupOffset(topic, topicId, partition, -1, -1, "");
     }
 
     /** Replaces the offsets of a topic that the caller may not see, so that a consumer does not reset its position. */

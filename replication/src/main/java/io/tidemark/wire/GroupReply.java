@@ -14,7 +14,8 @@ public record GroupReply(
         String memberId,
         List<Summary> groups,
         List<Member> members,
-        List<GroupOffset> offsets) {
+        List<GroupOffset> offsets,
+        List<Transaction> transactions) {
     public static final GroupReply OK = of(ErrorCode.NONE, "");
 
     /** Starts the message of a rejection for lack of memory, which shares its code with other limits. */
@@ -35,24 +36,41 @@ public record GroupReply(
     @SuppressWarnings("ArrayRecordComponent")
     public record Member(String memberId, String instanceId, String clientId, byte[] subscription, byte[] assignment) {}
 
+    /**
+     * The last transaction of an id.
+     *
+     * @param state Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit or CompleteAbort
+     * @param startedAtMs -1 if it is not open
+     */
+    public record Transaction(String id, TransactionRef ref, String state, int timeoutMs, long startedAtMs) {}
+
     public static GroupReply of(ErrorCode code, String message) {
-        return new GroupReply(code, message, Location.UNKNOWN, "", List.of(), List.of(), List.of());
+        return new GroupReply(code, message, Location.UNKNOWN, "", List.of(), List.of(), List.of(), List.of());
     }
 
     public GroupReply withCoordinator(Location location) {
-        return new GroupReply(code, message, location, memberId, groups, members, offsets);
+        return new GroupReply(code, message, location, memberId, groups, members, offsets, transactions);
     }
 
     public GroupReply withMemberId(String id) {
-        return new GroupReply(code, message, coordinator, id, groups, members, offsets);
+        return new GroupReply(code, message, coordinator, id, groups, members, offsets, transactions);
     }
 
     public GroupReply withGroups(List<Summary> newGroups, List<Member> newMembers) {
-        return new GroupReply(code, message, coordinator, memberId, newGroups, newMembers, offsets);
+        return new GroupReply(code, message, coordinator, memberId, newGroups, newMembers, offsets, transactions);
     }
 
     public GroupReply withOffsets(List<GroupOffset> newOffsets) {
-        return new GroupReply(code, message, coordinator, memberId, groups, members, newOffsets);
+        return new GroupReply(code, message, coordinator, memberId, groups, members, newOffsets, transactions);
+    }
+
+    public GroupReply withTransactions(List<Transaction> newTransactions) {
+        return new GroupReply(code, message, coordinator, memberId, groups, members, offsets, newTransactions);
+    }
+
+    /** Returns the transaction of a successful Init, Verify or DescribeTransaction. */
+    public Transaction transaction() {
+        return transactions.get(0);
     }
 
     /** Estimates the size of the reply, in a message or on the heap. */
@@ -60,6 +78,9 @@ public record GroupReply(
         long bytes = ELEMENT_BYTES * (2L + groups.size() + members.size() + offsets.size()) + message.length();
         for (Summary group : groups) {
             bytes += group.group.length() + group.leaderId.length();
+        }
+        for (Transaction transaction : transactions) {
+            bytes += 2L * ELEMENT_BYTES + transaction.id.length();
         }
         for (Member member : members) {
             bytes += 2L * member.memberId.length() + member.subscription.length + member.assignment.length;

@@ -3,7 +3,19 @@ package io.tidemark.wire;
 import java.util.List;
 
 /** A request to a group coordinator, with the semantics of Kafka's classic protocol. An absent string is empty. */
-public sealed interface GroupRequest {
+public sealed interface GroupRequest
+        permits GroupRequest.Find,
+                GroupRequest.Join,
+                GroupRequest.Sync,
+                GroupRequest.Heartbeat,
+                GroupRequest.Leave,
+                GroupRequest.Commit,
+                GroupRequest.FetchOffsets,
+                GroupRequest.Describe,
+                GroupRequest.ListGroups,
+                GroupRequest.Delete,
+                GroupRequest.DeleteOffsets,
+                TransactionRequest {
     /** The longest group id, instance id, client id or protocol name. */
     int NAME_LENGTH_MAX = 255;
 
@@ -12,6 +24,11 @@ public sealed interface GroupRequest {
     /** Returns the partition of the groups topic whose leader handles the request. */
     default int groupsPartition() {
         return GroupsTopic.partitionOf(group());
+    }
+
+    /** Returns whether the request only locates a coordinator, which any broker can do. */
+    default boolean isFind() {
+        return this instanceof Find || this instanceof TransactionRequest.FindTransaction;
     }
 
     /** The identity that fences a request. Only static members have an instance id. */
@@ -52,11 +69,24 @@ public sealed interface GroupRequest {
     /** Removes the member, which either id may name. */
     record Leave(String group, String memberId, String instanceId) implements GroupRequest {}
 
-    /** Stores the offsets, atomically if they fit in one batch. */
-    record Commit(String group, Membership member, List<GroupOffset> offsets) implements GroupRequest {}
+    /** Stores the offsets, atomically if they fit in one batch. Those of a transaction take effect when it commits. */
+    record Commit(String group, Membership member, List<GroupOffset> offsets, TransactionRef transaction)
+            implements GroupRequest {
+        public Commit(String group, Membership member, List<GroupOffset> offsets) {
+            this(group, member, offsets, TransactionRef.NONE);
+        }
+    }
 
-    /** Reads all committed offsets. An unknown group has none. */
-    record FetchOffsets(String group) implements GroupRequest {}
+    /**
+     * Reads all committed offsets. An unknown group has none.
+     *
+     * @param marksUnstable whether offsets that an open transaction may change are {@link GroupOffset#UNSTABLE}
+     */
+    record FetchOffsets(String group, boolean marksUnstable) implements GroupRequest {
+        public FetchOffsets(String group) {
+            this(group, false);
+        }
+    }
 
     /** Reads the group, its members and its offsets, or fails with GROUP_ID_NOT_FOUND. */
     record Describe(String group) implements GroupRequest {}

@@ -21,6 +21,7 @@ import io.tidemark.wire.sbe.InitProducerIdReplyDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
 import io.tidemark.wire.sbe.LoginReplyDecoder;
 import io.tidemark.wire.sbe.LoginRequestDecoder;
+import io.tidemark.wire.sbe.MarkerRequestDecoder;
 import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import io.tidemark.wire.sbe.MetadataReplyDecoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
@@ -28,6 +29,8 @@ import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
+import io.tidemark.wire.sbe.ProducersReplyDecoder;
+import io.tidemark.wire.sbe.ProducersRequestDecoder;
 import io.tidemark.wire.sbe.UpdateStatesReplyDecoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestDecoder;
 import io.tidemark.wire.sbe.WitnessReplyDecoder;
@@ -64,6 +67,9 @@ public final class MessageReader {
     private final UpdateStatesReplyDecoder updateStatesReply = new UpdateStatesReplyDecoder();
     private final DescribeBrokerRequestDecoder describeBrokerRequest = new DescribeBrokerRequestDecoder();
     private final DescribeBrokerReplyDecoder describeBrokerReply = new DescribeBrokerReplyDecoder();
+    private final MarkerRequestDecoder markerRequest = new MarkerRequestDecoder();
+    private final ProducersRequestDecoder producersRequest = new ProducersRequestDecoder();
+    private final ProducersReplyDecoder producersReply = new ProducersReplyDecoder();
     private final GroupRequestDecoder groupRequest = new GroupRequestDecoder();
     private final GroupReplyDecoder groupReply = new GroupReplyDecoder();
     private final DeleteRecordsReplyDecoder deleteRecordsReply = new DeleteRecordsReplyDecoder();
@@ -229,5 +235,20 @@ public final class MessageReader {
     public BarrierRequestDecoder barrierRequest(DirectBuffer buffer, int index, int length) {
         MessageShape.check(BarrierRequestDecoder.TEMPLATE_ID, buffer, index, length);
         return barrierRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public MarkerRequestDecoder markerRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(MarkerRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return markerRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public ProducersRequestDecoder producersRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(ProducersRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return producersRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public ProducersReplyDecoder producersReply(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(ProducersReplyDecoder.TEMPLATE_ID, buffer, index, length);
+        return producersReply.wrapAndApplyHeader(buffer, index, messageHeader);
     }
 }

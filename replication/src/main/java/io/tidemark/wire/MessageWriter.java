@@ -21,6 +21,7 @@ import io.tidemark.wire.sbe.InitProducerIdReplyEncoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestEncoder;
 import io.tidemark.wire.sbe.LoginReplyEncoder;
 import io.tidemark.wire.sbe.LoginRequestEncoder;
+import io.tidemark.wire.sbe.MarkerRequestEncoder;
 import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import io.tidemark.wire.sbe.MetadataReplyEncoder;
 import io.tidemark.wire.sbe.MetadataRequestEncoder;
@@ -28,6 +29,8 @@ import io.tidemark.wire.sbe.OffsetsReplyEncoder;
 import io.tidemark.wire.sbe.OffsetsRequestEncoder;
 import io.tidemark.wire.sbe.ProduceReplyEncoder;
 import io.tidemark.wire.sbe.ProduceRequestEncoder;
+import io.tidemark.wire.sbe.ProducersReplyEncoder;
+import io.tidemark.wire.sbe.ProducersRequestEncoder;
 import io.tidemark.wire.sbe.UpdateStatesReplyEncoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestEncoder;
 import io.tidemark.wire.sbe.WitnessReplyEncoder;
@@ -75,6 +78,9 @@ public final class MessageWriter {
     private final WitnessReplyEncoder witnessReply = new WitnessReplyEncoder();
     private final BarrierReplyEncoder barrierReply = new BarrierReplyEncoder();
     private final BarrierRequestEncoder barrierRequest = new BarrierRequestEncoder();
+    private final MarkerRequestEncoder markerRequest = new MarkerRequestEncoder();
+    private final ProducersRequestEncoder producersRequest = new ProducersRequestEncoder();
+    private final ProducersReplyEncoder producersReply = new ProducersReplyEncoder();
     private final LoginRequestEncoder loginRequest = new LoginRequestEncoder();
     private final LoginReplyEncoder loginReply = new LoginReplyEncoder();
     private MessageEncoderFlyweight current = hello;
@@ -107,7 +113,7 @@ public final class MessageWriter {
 
     public ProduceRequestEncoder produceRequest() {
         current = produceRequest;
-        return produceRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+        return produceRequest.wrapAndApplyHeader(buffer, 0, messageHeader).transactionNumber(TransactionRef.ANY);
     }
 
     public ProduceReplyEncoder produceReply() {
@@ -127,7 +133,7 @@ public final class MessageWriter {
 
     public ConsumeRequestEncoder consumeRequest() {
         current = consumeRequest;
-        return consumeRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+        return consumeRequest.wrapAndApplyHeader(buffer, 0, messageHeader).readsCommitted((short) 0);
     }
 
     public ConsumeReplyEncoder consumeReply() {
@@ -251,5 +257,20 @@ public final class MessageWriter {
     public BarrierRequestEncoder barrierRequest() {
         current = barrierRequest;
         return barrierRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public MarkerRequestEncoder markerRequest() {
+        current = markerRequest;
+        return markerRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public ProducersRequestEncoder producersRequest() {
+        current = producersRequest;
+        return producersRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public ProducersReplyEncoder producersReply() {
+        current = producersReply;
+        return producersReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 }

@@ -38,11 +38,11 @@ public final class Schema {
         this.version = version;
         message(0, shape("Hello", 25).data("clusterId"));
         message(0, shape("HelloReply", 14).data("clusterId", "message").since(1).fields(4));
-        message(0, shape("ProduceRequest", 37));
+        message(0, shape("ProduceRequest", 37).since(3).fields(4));
         message(0, shape("ProduceReply", 26).data("message"));
         fetchMessages();
-        message(0, shape("ConsumeRequest", 52).since(2).fields(1));
-        message(0, shape("ConsumeReply", 42).data("message").since(3).fields(16));
+        message(0, shape("ConsumeRequest", 52).since(2).fields(1).since(3).fields(1));
+        message(0, shape("ConsumeReply", 42).data("message").since(3).fields(24).data("aborted"));
         message(0, shape("MetadataRequest", 8).group(shape("topics", 0).data("name")));
         message(
                 0,
@@ -72,11 +72,14 @@ public final class Schema {
         message(0, shape("InitProducerIdRequest", 18));
         message(0, shape("InitProducerIdReply", 20).data("message"));
         message(0, shape("OffsetsRequest", 32).since(1).fields(12));
-        message(0, shape("OffsetsReply", 30).since(1).fields(20));
+        message(0, shape("OffsetsReply", 30).since(1).fields(20).since(3).fields(8));
         controlMessages();
         addMessagesOfVersion1();
         message(2, shape("BarrierRequest", 28));
         message(2, shape("BarrierReply", 18).data("message"));
+        message(3, shape("MarkerRequest", 51));
+        message(3, shape("ProducersRequest", 28));
+        message(3, shape("ProducersReply", 10).group(shape("producers", 34)));
     }
 
     private void controlMessages() {
@@ -109,11 +112,16 @@ public final class Schema {
                                 .data("topic", "metadata")
                                 .since(3)
                                 .fields(8))
-                        .data("groupId", "memberId", "instanceId", "clientId", "protocolType"));
+                        .data("groupId", "memberId", "instanceId", "clientId", "protocolType")
+                        .since(3)
+                        .fields(15));
         message(
                 1,
                 shape("GroupReply", 20)
-                        .group(shape("groups", 4).data("groupId", "state", "protocolType", "protocol", "leaderId"))
+                        .group(shape("groups", 4)
+                                .data("groupId", "state", "protocolType", "protocol", "leaderId")
+                                .since(3)
+                                .fields(22))
                         .group(shape("members", 0)
                                 .data("memberId", "instanceId", "clientId", "subscription", "assignment"))
                         .group(shape("offsets", 32)

@@ -13,6 +13,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.security.Authorizer;
 import io.tidemark.security.ClientAuth;
+import io.tidemark.security.ResourceType;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.wire.AdminOperation;
@@ -24,6 +25,8 @@ import io.tidemark.wire.GroupRequest.Membership;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.Schema;
+import io.tidemark.wire.TransactionRef;
+import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.sbe.ConsumeRequestEncoder;
 import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import java.io.IOException;
@@ -49,20 +52,33 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Sends every request type and operation as callers without rights. A new one fails here until it has a rule. */
 class RequestAuthorizationTest {
     private static final ErrorCode DENIED = ErrorCode.AUTHORIZATION_FAILED;
-    private static final Set<String> OPEN = Set.of("InitProducerIdRequest", "MetadataRequest", "ListGroups");
+    private static final Set<String> OPEN =
+            Set.of("InitProducerIdRequest", "MetadataRequest", "ListGroups", "ListTransactions");
     private static final Set<String> NOT_FOR_CLIENTS =
             Set.of("Hello", "LoginRequest", "FetchRequest", "UpdateStatesRequest", "WitnessRequest");
-    private static final Map<String, List<String>> NEEDS = Map.of(
-            "WRITE TOPIC", List.of("ProduceRequest", "ConditionalProduceRequest"),
-            "READ TOPIC", List.of("ConsumeRequest", "BarrierRequest"),
-            "DESCRIBE TOPIC", List.of("OffsetsRequest"),
-            "ADMIN TOPIC",
-                    List.of("DeleteRecordsRequest", "CREATE_TOPIC", "ADD_PARTITIONS", "DELETE_TOPIC", "ALTER_TOPIC"),
-            "ADMIN CLUSTER", List.of("REASSIGN", "CANCEL_REASSIGNMENT", "ELECT_PREFERRED", "ELECT_UNCLEAN"),
-            "DESCRIBE CLUSTER", List.of("DescribeBrokerRequest", "REPLICATION_THROTTLE", "DRAIN_BROKER"),
-            "DESCRIBE GROUP", List.of("Find", "Describe", "FetchOffsets"),
-            "READ GROUP", List.of("Join", "Sync", "Heartbeat", "Leave", "Commit"),
-            "ADMIN GROUP", List.of("Delete", "DeleteOffsets"));
+    private static final Map<String, List<String>> NEEDS = Map.ofEntries(
+            Map.entry("WRITE TOPIC", List.of("ProduceRequest", "ConditionalProduceRequest")),
+            Map.entry("READ TOPIC", List.of("ConsumeRequest", "BarrierRequest", "ProducersRequest")),
+            Map.entry("DESCRIBE TOPIC", List.of("OffsetsRequest")),
+            Map.entry(
+                    "ADMIN TOPIC",
+                    List.of("DeleteRecordsRequest", "CREATE_TOPIC", "ADD_PARTITIONS", "DELETE_TOPIC", "ALTER_TOPIC")),
+            Map.entry(
+                    "ADMIN CLUSTER",
+                    List.of(
+                            "REASSIGN",
+                            "CANCEL_REASSIGNMENT",
+                            "ELECT_PREFERRED",
+                            "ELECT_UNCLEAN",
+                            "MarkerRequest",
+                            "Resolve")),
+            Map.entry("DESCRIBE CLUSTER", List.of("DescribeBrokerRequest", "REPLICATION_THROTTLE", "DRAIN_BROKER")),
+            Map.entry("DESCRIBE GROUP", List.of("Find", "Describe", "FetchOffsets")),
+            Map.entry("READ GROUP", List.of("Join", "Sync", "Heartbeat", "Leave", "Commit")),
+            Map.entry("ADMIN GROUP", List.of("Delete", "DeleteOffsets")),
+            Map.entry("DESCRIBE TRANSACTION", List.of("FindTransaction", "DescribeTransaction")),
+            Map.entry("WRITE TRANSACTION", List.of("Init", "Add", "Verify", "End")),
+            Map.entry("ADMIN TRANSACTION", List.of("Abort")));
 
     @TempDir
     Path root;
@@ -174,6 +190,22 @@ class RequestAuthorizationTest {
     }
 
     @Test
+    void shouldAddOnlyPermittedTopicsAndGroupsToATransaction() {
+        start(true);
+        policy = (principal, right, type, name) -> type == ResourceType.TRANSACTION || name.equals("allowed");
+        List<GroupOffset> renamed = List.of(GroupOffset.ofPartition("allowed", topicId, 0));
+        try (SampleConnection client = client("guest")) {
+            assertEquals(
+                    DENIED,
+                    code(client.ask(samples.group(new TransactionRequest.Add("t", TransactionRef.NONE, renamed, "")))));
+            assertEquals(
+                    DENIED,
+                    code(client.ask(
+                            samples.group(new TransactionRequest.Add("t", TransactionRef.NONE, List.of(), "g")))));
+        }
+    }
+
+    @Test
     void shouldRevokeAParkedRead() throws IOException {
         start(true);
         policy = (principal, right, type, name) -> true;
@@ -199,13 +231,14 @@ class RequestAuthorizationTest {
                 .forEach(request -> new MessageHeaderEncoder()
                         .wrap(new UnsafeBuffer(request.header()), 0)
                         .version(0));
-        // Version 0 lacks the last field.
-        byte[] consume = requests.get("ConsumeRequest").header();
-        new MessageHeaderEncoder()
-                .wrap(new UnsafeBuffer(consume), 0)
-                .blockLength(ConsumeRequestEncoder.BLOCK_LENGTH - 1);
-        requests.put(
-                "ConsumeRequest", new Sample(Role.CLIENT, Arrays.copyOf(consume, consume.length - 1), new byte[0]));
+        Map.of("ConsumeRequest", 2, "ProduceRequest", Integer.BYTES).forEach((name, addedBytes) -> {
+            Sample request = requests.get(name);
+            byte[] header = Arrays.copyOf(request.header(), request.header().length - addedBytes);
+            new MessageHeaderEncoder()
+                    .wrap(new UnsafeBuffer(header), 0)
+                    .blockLength(header.length - MessageHeaderEncoder.ENCODED_LENGTH);
+            requests.put(name, new Sample(Role.CLIENT, header, request.payload()));
+        });
         try (SampleConnection client = new SampleConnection(broker, identity(""))) {
             client.ask(requests.get("Hello"));
             for (String name : List.of("ProduceRequest", "ConsumeRequest", "DELETE_TOPIC")) {
@@ -252,8 +285,22 @@ class RequestAuthorizationTest {
                 new GroupRequest.Describe("g"),
                 new GroupRequest.ListGroups(0),
                 new GroupRequest.Delete("g"),
-                new GroupRequest.DeleteOffsets("g", List.of()));
-        assertEquals(GroupRequest.class.getPermittedSubclasses().length, operations.size(), "group operations");
+                new GroupRequest.DeleteOffsets("g", List.of()),
+                new TransactionRequest.FindTransaction("t"),
+                new TransactionRequest.Init("t", TransactionRef.NONE, 100),
+                new TransactionRequest.Add("t", TransactionRef.NONE, List.of(), ""),
+                new TransactionRequest.Verify("t", TransactionRef.NONE, List.of(), ""),
+                new TransactionRequest.End("t", TransactionRef.NONE, true),
+                new TransactionRequest.Abort("t"),
+                new TransactionRequest.Resolve(TransactionRef.NONE, List.of(), false),
+                new TransactionRequest.DescribeTransaction("t"),
+                new TransactionRequest.ListTransactions(0));
+        assertEquals(
+                GroupRequest.class.getPermittedSubclasses().length
+                        - 1
+                        + TransactionRequest.class.getPermittedSubclasses().length,
+                operations.size(),
+                "group operations");
         operations.forEach(request -> requests.put(request.getClass().getSimpleName(), samples.group(request)));
         return requests;
     }

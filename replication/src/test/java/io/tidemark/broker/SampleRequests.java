@@ -6,6 +6,7 @@ import io.tidemark.log.Compression;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.TransactionTable;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
@@ -16,6 +17,8 @@ import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
+import io.tidemark.wire.TransactionRef;
+import io.tidemark.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +64,8 @@ final class SampleRequests {
                 .fetchOffset(0)
                 .maxBytes(1024)
                 .maxWaitMs(1)
-                .lastFetchedEpoch(-1);
+                .lastFetchedEpoch(-1)
+                .readsCommitted((short) 1);
         all.add(written(Role.CLIENT));
         writer.offsetsRequest()
                 .correlationId(1)
@@ -98,6 +102,7 @@ final class SampleRequests {
                 .topicIdLow(low)
                 .partition(0);
         all.add(written(Role.CLIENT));
+        addTransactionRequests(all);
         writer.loginRequest().correlationId(1).mechanism("SCRAM-SHA-256").putToken(new byte[8], 0, 8);
         all.add(written(Role.CLIENT));
         all.add(metadata(List.of(topic.name(), "unknown")));
@@ -110,6 +115,20 @@ final class SampleRequests {
         }
         all.add(updateStates(state.controllerEpoch()));
         return all;
+    }
+
+    private void addTransactionRequests(List<Sample> all) {
+        new TransactionRef(TransactionTable.PRODUCER_ID_MIN, (short) 0, 1)
+                .encodeMarker(writer, topic.topicId(), 0, false, 0)
+                .correlationId(1);
+        all.add(written(Role.CLIENT));
+        writer.producersRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0);
+        all.add(written(Role.CLIENT));
+        all.add(group(new TransactionRequest.Init("t", TransactionRef.NONE, 100)));
     }
 
     Sample hello(Role role) {

@@ -52,7 +52,6 @@ class ClientPropertiesTest {
             ack=1                             | (did you mean 'acks'?)
             securty.protocol=SSL              | (did you mean 'security.protocol'?)
             sasl.oauthbearer.secret=hush      | unsupported security key
-            transactional.id=t                | transactions are not supported
             """)
     void shouldRejectWhatMustNotBeIgnored(String text, String expected) {
         String message = assertThrows(IllegalArgumentException.class, () -> ProducerConfig.from(lines(text)))

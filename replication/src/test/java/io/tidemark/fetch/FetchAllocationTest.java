@@ -15,6 +15,7 @@ import io.tidemark.partition.LeaderDecisions;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
@@ -153,7 +154,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     @BeforeEach
     void open() {
         log = Log.openSingleWriter(directory, LogConfig.defaults());
-        partition = new ServedPartition(ID, log, this);
+        partition = new ServedPartition(ID, log, new ProducerTable().transactions(), this);
         partitions.put(ID, partition);
     }
 

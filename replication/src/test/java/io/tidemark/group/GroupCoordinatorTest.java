@@ -593,7 +593,7 @@ class GroupCoordinatorTest {
         GroupCoordinator next = new GroupCoordinator(
                 ++epoch,
                 settings,
-                entries -> {
+                (entries, transaction) -> {
                     if (appendsFail) {
                         return new GroupLog.Result(0, GroupReply.of(ErrorCode.COORDINATOR_NOT_AVAILABLE, ""));
                     }

@@ -16,6 +16,7 @@ import io.tidemark.service.GroupService;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -31,7 +32,8 @@ final class LaneNode {
     }
 
     /** The real service, so that tests of allocation and timers include it. */
-    static final LaneService.Factory GROUPS = GroupService.factory(new GroupSettings(Long.MAX_VALUE, 64L << 20));
+    static final LaneService.Factory GROUPS =
+            GroupService.factory(new GroupSettings(Long.MAX_VALUE, 64L << 20), List.of());
 
     final int id;
     final Path directory;
@@ -157,7 +159,7 @@ final class LaneNode {
             if (handle == null) {
                 Log log = opener.apply(directory.resolve(pid.topicId() + "-" + pid.partition()));
                 ProducerTable producers = new ProducerTable();
-                log.producers().replay(producers::onBatch);
+                ProducerReplay.rebuild(producers, log);
                 handle = new LogHandle(log, producers, -1, new PartitionGauge());
                 logs.put(pid, log);
                 handles.put(pid, handle);

@@ -94,7 +94,7 @@ class MessageShapeTest {
             short read =
                     new MessageReader().offsetsReply(sent, 0, writer.length()).code();
             assertTrue(code <= 31 ? read == code : read > 0 && read <= 31, "code=" + code);
-            boolean isRetriable = ErrorCode.of(code).retriable() && code != ErrorCode.TOO_FEW_BROKERS.code();
+            boolean isRetriable = ErrorCode.of(code).retriable() && code < ErrorCode.TOO_FEW_BROKERS.code();
             assertEquals(isRetriable, ErrorCode.of(read).retriable());
         }
     }

@@ -34,6 +34,7 @@ import io.tidemark.pipeline.LaneConfig;
 import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LaneCounters;
 import io.tidemark.pipeline.LaneLimits;
+import io.tidemark.pipeline.LaneProxy;
 import io.tidemark.pipeline.LeaseRule;
 import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.BrokerSecurity;
@@ -129,7 +130,15 @@ public final class BrokerAgents {
                 config.offsetsRetention().toMillis(),
                 config.groupInitialRebalanceDelay().toMillis(),
                 config.groupMemoryBytes());
+        createLanes(config, dependencies, throttle, isContinuing);
+        reportMemory(config);
+        passLogEventsToLanes();
+    }
+
+    private void createLanes(
+            BrokerConfig config, Dependencies dependencies, ReplicationThrottle throttle, boolean isContinuing) {
         ConnectionHandoff handoff = new ConnectionHandoff(config.lanes());
+        List<LaneProxy> proxies = new ArrayList<>();
         for (int number = 0; number < config.lanes(); number++) {
             LaneCounters counters = new LaneCounters();
             laneCounters.add(counters);
@@ -152,11 +161,10 @@ public final class BrokerAgents {
                     handoff,
                     throttle,
                     dependencies.epochClock(),
-                    GroupService.factory(groups),
+                    GroupService.factory(groups, proxies),
                     dependencies.security())));
+            proxies.add(lanes.get(number).proxy());
         }
-        reportMemory(config);
-        passLogEventsToLanes();
     }
 
     private void passLogEventsToLanes() {

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
+import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 
 /** The non-blocking agent that serves the Kafka port. The module {@code tidemark-kafka} implements it. */
@@ -33,7 +34,8 @@ public interface ProtocolListener extends Agent {
             Supplier<BrokerState> state,
             Supplier<ClusterImage> image,
             Supplier<Map<PartitionId, Long>> replicaSizes,
-            NanoClock clock) {}
+            NanoClock clock,
+            EpochClock wallClock) {}
 
     /** Completes with the advertised address once {@link #onStart} has bound the port. */
     CompletableFuture<Endpoint> endpoint();

@@ -52,7 +52,9 @@ public final class ClusterView {
     /** Sets the cluster id, which never changes: registration rejects another cluster. */
     public void cluster(String clusterId) {
         if (!image.clusterId().equals(clusterId)) {
-            image = ClusterImage.empty(clusterId);
+            image = ClusterImage.empty(clusterId).toBuilder()
+                    .deleted(deleted.all())
+                    .build();
             unpublished.putAll(states);
             unpublishedTopics.addAll(topics.keySet());
             unpublishedDeletions.clear();
@@ -236,6 +238,9 @@ public final class ClusterView {
         Map<Integer, BrokerRegistration> registered = registrations();
         next.brokers(registered);
         next.offlineReasons(offline.update(this, registered, unpublished.keySet()));
+        if (!unpublishedDeletions.isEmpty()) {
+            next.deleted(deleted.all());
+        }
         unpublishedDeletions.forEach(next::remove);
         unpublishedDeletions.clear();
         for (UUID topicId : unpublishedTopics) {

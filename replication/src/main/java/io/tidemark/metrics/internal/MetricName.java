@@ -79,6 +79,8 @@ public enum MetricName {
     GROUP_MEMBERS(GAUGE, "Members of the group", "group"),
     GROUP_COMMITTED_OFFSET(GAUGE, "The group's committed offset", "group", "topic", "partition"),
     GROUP_LAG_RECORDS(GAUGE, "The high watermark minus the group's committed offset", "group", "topic", "partition"),
+    TRANSACTION_AGE_MAX_SECONDS(
+            GAUGE, "The age of the oldest open transaction in the partitions that the broker leads"),
 
     CONNECTIONS_OPEN(GAUGE, "Accepted connections of clients, embedded clients and other brokers"),
     RING_USED_SLOTS(GAUGE, "Events from other threads that wait in the lane's ring", "lane"),

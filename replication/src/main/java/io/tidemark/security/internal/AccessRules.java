@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class AccessRules implements Authorizer {
     private static final String WILDCARD = "*";
     private static final int KEYS_MAX = 1024;
-    private static final String SYNTAX = "write PRINCIPAL RIGHTS topic NAME, PRINCIPAL RIGHTS group NAME or PRINCIPAL"
-            + " RIGHTS cluster, with double quotes around a name that has spaces";
+    private static final String SYNTAX =
+            "write PRINCIPAL RIGHTS topic NAME, the same with group or transaction, or PRINCIPAL"
+                    + " RIGHTS cluster, with double quotes around a name that has spaces";
 
     /** Quoted text, in which a quote is doubled, or a word, which may have spaces after its commas. */
     private static final Pattern FIELD =
@@ -93,7 +94,7 @@ final class AccessRules implements Authorizer {
                 principal.equals(WILDCARD) || !principal.endsWith(WILDCARD),
                 "a principal cannot be a prefix; list each one");
         Set<Right> rights = rights(fields.get(1));
-        ResourceType type = constant(ResourceType.class, fields.get(2), "topic, group or cluster");
+        ResourceType type = constant(ResourceType.class, fields.get(2), "topic, group, transaction or cluster");
         boolean isCluster = type == ResourceType.CLUSTER;
         require(fields.size() == (isCluster ? 3 : 4), "wrong number of fields; " + SYNTAX);
         String pattern = isCluster ? WILDCARD : fields.get(3);

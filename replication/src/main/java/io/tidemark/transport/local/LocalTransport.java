@@ -73,7 +73,8 @@ public final class LocalTransport implements Transport {
         return network.pollAfterPark() + pollLocal();
     }
 
-    private int pollLocal() {
+    /** Polls only the in-process connections, for an owner that polls the network itself. */
+    public int pollLocal() {
         int work = 0;
         for (int i = connections.size() - 1; i >= 0; i--) {
             ClientEnd connection = connections.get(i);

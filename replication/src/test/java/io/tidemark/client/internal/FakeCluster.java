@@ -14,6 +14,16 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.*;
+import io.tidemark.wire.sbe.AdminRequestDecoder;
+import io.tidemark.wire.sbe.ConsumeRequestDecoder;
+import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
+import io.tidemark.wire.sbe.GroupRequestDecoder;
+import io.tidemark.wire.sbe.HelloDecoder;
+import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
+import io.tidemark.wire.sbe.MetadataReplyEncoder;
+import io.tidemark.wire.sbe.MetadataRequestDecoder;
+import io.tidemark.wire.sbe.OffsetsRequestDecoder;
+import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -467,7 +477,9 @@ public final class FakeCluster implements AutoCloseable {
                     .lostAfterEpoch(-1)
                     .safeBelow(-1)
                     .removedBelow(-1)
-                    .message("");
+                    .lastStableOffset(end)
+                    .message("")
+                    .putAborted(new byte[0], 0, 0);
             connection.send(writer.buffer(), 0, writer.length(), payload, 0, length);
         }
 
@@ -483,6 +495,7 @@ public final class FakeCluster implements AutoCloseable {
                     .foundOffset(-1)
                     .foundTimestamp(-1)
                     .foundEpoch(-1)
+                    .lastStableOffset(-1)
                     .leaderEpoch(partition == null ? -1 : partition.leaderEpoch);
             connection.send(writer.buffer(), 0, writer.length());
         }

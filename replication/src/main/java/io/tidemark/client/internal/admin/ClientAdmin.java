@@ -13,6 +13,7 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.TransactionDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.Deadlines;
@@ -468,6 +469,21 @@ public final class ClientAdmin implements Admin {
     @Override
     public void deleteConsumerGroup(String groupId) {
         groups().delete(groupId);
+    }
+
+    @Override
+    public List<TransactionDescription> listTransactions() {
+        return new TransactionAdmin(context, deadlineNs()).list();
+    }
+
+    @Override
+    public TransactionDescription describeTransaction(String transactionalId) {
+        return new TransactionAdmin(context, deadlineNs()).describe(transactionalId);
+    }
+
+    @Override
+    public void abortTransaction(String transactionalId) {
+        new TransactionAdmin(context, deadlineNs()).abort(transactionalId);
     }
 
     private GroupAdmin groups() {

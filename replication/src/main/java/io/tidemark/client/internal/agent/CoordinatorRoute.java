@@ -2,9 +2,13 @@ package io.tidemark.client.internal.agent;
 
 import io.tidemark.wire.GroupReply.Location;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.TransactionRequest;
 import org.jspecify.annotations.Nullable;
 
-/** The last known coordinator of one group, shared by its calls. After construction, client thread only. */
+/**
+ * The last known coordinator of one group or transactional id, shared by its calls. After construction, client thread
+ * only.
+ */
 public final class CoordinatorRoute {
     private static final long REFRESH_INTERVAL_NS = 100_000_000L;
 
@@ -34,13 +38,16 @@ public final class CoordinatorRoute {
     }
 
     /** Asks the other brokers in the background, because a failed coordinator cannot redirect. */
-    void refresh(String group) {
+    void refresh(GroupRequest request) {
         final long nowNs = context.clock().nanoTime();
         if (lookup != null && !(lookup.result().isDone() && Deadlines.passed(nowNs, refreshAtNs))) {
             return;
         }
         refreshAtNs = Deadlines.after(nowNs, REFRESH_INTERVAL_NS);
         final long deadlineNs = Deadlines.after(nowNs, context.requestTimeoutNs());
-        lookup = context.calls().add(new GroupCall(new GroupRequest.Find(group), this, deadlineNs));
+        final GroupRequest find = request instanceof TransactionRequest
+                ? new TransactionRequest.FindTransaction(request.group())
+                : new GroupRequest.Find(request.group());
+        lookup = context.calls().add(new GroupCall(find, this, deadlineNs));
     }
 }

@@ -3,10 +3,13 @@ package io.tidemark.client.internal.agent;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.TransactionRequest;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,14 +23,24 @@ public final class GroupCall extends Call<GroupReply> {
     private final GroupRequest request;
     private final CoordinatorRoute route;
     private boolean redirected;
+    private Predicate<GroupOffset> mustBeStable = offset -> false;
 
     public GroupCall(GroupRequest request, CoordinatorRoute route, long deadlineNs) {
         super(
                 request.getClass().getSimpleName() + " request"
-                        + (request.group().isEmpty() ? "" : " for group " + request.group()),
+                        + (request.group().isEmpty()
+                                ? ""
+                                : (request instanceof TransactionRequest ? " for transactional id " : " for group ")
+                                        + request.group()),
                 deadlineNs);
         this.request = request;
         this.route = route;
+    }
+
+    /** Repeats the request while an open transaction may change one of these offsets. */
+    public GroupCall awaitStable(Predicate<GroupOffset> offsets) {
+        mustBeStable = offsets;
+        return this;
     }
 
     @Override
@@ -45,12 +58,17 @@ public final class GroupCall extends Call<GroupReply> {
 
     @Override
     protected int sinceVersion() {
-        return 1;
+        final boolean isTransactional = request instanceof TransactionRequest
+                || (request instanceof GroupRequest.Commit commit
+                        && !commit.transaction().isNone());
+        return isTransactional ? TransactionRequest.SINCE_VERSION : 1;
     }
 
     @Override
     protected boolean mayAskSeveral() {
-        return request instanceof GroupRequest.Find || request instanceof GroupRequest.ListGroups;
+        return request.isFind()
+                || request instanceof GroupRequest.ListGroups
+                || request instanceof TransactionRequest.ListTransactions;
     }
 
     @Override
@@ -63,7 +81,7 @@ public final class GroupCall extends Call<GroupReply> {
         if (mayAskSeveral() || result().isDone()) {
             return false;
         }
-        route.refresh(request.group());
+        route.refresh(request);
         return route.isElsewhere(address);
     }
 
@@ -82,6 +100,9 @@ public final class GroupCall extends Call<GroupReply> {
         }
         if (reply.code().retriable()) {
             retry(reply.code(), reply.code() + ": " + reply.message());
+        } else if (reply.offsets().stream()
+                .anyMatch(at -> at.offset() == GroupOffset.UNSTABLE && mustBeStable.test(at))) {
+            retry(ErrorCode.CONCURRENT_TRANSACTIONS, "an open transaction may change the offsets");
         } else {
             complete(reply);
         }

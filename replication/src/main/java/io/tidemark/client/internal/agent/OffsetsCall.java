@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.agent;
 
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
@@ -29,7 +30,30 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
 
     /** {@code found} is null if nothing was searched for, or all committed records are older than the time. */
     public record Offsets(
-            UUID topicId, long start, long end, @Nullable OffsetAndTimestamp found, int foundEpoch) {}
+            UUID topicId,
+            long start,
+            long end,
+            long stableEnd,
+            @Nullable OffsetAndTimestamp found,
+            int foundEpoch) {
+        /** Returns what a consumer with this isolation level can read. */
+        public Offsets seenWith(IsolationLevel level) {
+            return level == IsolationLevel.READ_COMMITTED
+                    ? new Offsets(
+                            topicId,
+                            start,
+                            stableEnd,
+                            stableEnd,
+                            found != null && found.offset() < stableEnd ? found : null,
+                            foundEpoch)
+                    : this;
+        }
+    }
+
+    /** Returns the last stable offset, which is the end offset for a broker that has no transactions. */
+    public static long stableEndOf(OffsetsReplyDecoder reply) {
+        return reply.lastStableOffset() < 0 ? reply.endOffset() : reply.lastStableOffset();
+    }
 
     private final TopicPartition name;
     private final long timestamp;
@@ -110,6 +134,7 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
                     Objects.requireNonNull(route.topicId()),
                     reply.logStartOffset(),
                     reply.endOffset(),
+                    stableEndOf(reply),
                     reply.foundOffset() < 0
                             ? null
                             : new OffsetAndTimestamp(reply.foundOffset(), reply.foundTimestamp()),

@@ -210,7 +210,7 @@ final class Assignment {
         } else {
             partition.reportedLossEnd(-1);
         }
-        final boolean recreated = Fetcher.isOtherTopic(partition.failure());
+        final boolean recreated = FetchFailures.isOtherTopic(partition.failure());
         if (recreated) {
             partition.seen().truncate(0);
             partition.seen().useTopic(null);

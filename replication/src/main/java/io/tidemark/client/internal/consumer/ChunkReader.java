@@ -111,7 +111,9 @@ final class ChunkReader {
             // Every record of a recreated topic is new to a running consumer.
             assignment.seek(
                     partition,
-                    Fetcher.isOtherTopic(failure) ? AssignedPartition.BEGINNING : AssignedPartition.startOf(policy));
+                    FetchFailures.isOtherTopic(failure)
+                            ? AssignedPartition.BEGINNING
+                            : AssignedPartition.startOf(policy));
         } else if (resets && failure instanceof RecordsLostException lost) {
             partition.failure(failure);
             assignment.seek(partition, lost.fromOffset());
@@ -245,7 +247,7 @@ final class ChunkReader {
             }
             batch.ensureValid();
             source.seen().add(batch.leaderEpoch(), batch.baseOffset(), batch.nextOffset());
-            cursor = batch.isControl() ? null : decoder.records();
+            cursor = batch.isControl() || chunk.isAborted(batch) ? null : decoder.records();
         }
         if (cursor != null && !deliverRecords(chunk, decoder, cursor, handler)) {
             decoder.suspend(chunk);

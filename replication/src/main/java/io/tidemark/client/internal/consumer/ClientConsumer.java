@@ -5,6 +5,8 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.GroupPositions;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.client.RecordHandler;
@@ -53,6 +55,7 @@ final class ClientConsumer implements Consumer {
 
     private final ClientAgent.Context context;
     private final NanoClock clock;
+    private final IsolationLevel isolationLevel;
     private final ChunkQueue chunks = new ChunkQueue();
     private final Fetcher fetcher;
     private final Assignment assignment;
@@ -78,6 +81,7 @@ final class ClientConsumer implements Consumer {
         config.toBuilder().fetchMaxBytes(1024).fetchMaxWait(Duration.ZERO).build();
         this.context = context;
         this.clock = context.clock();
+        this.isolationLevel = config.isolationLevel();
         this.fetcher = new Fetcher(config, context, chunks, prefetch);
         this.assignment = new Assignment(config, context.agent(), fetcher);
         this.reader = new ChunkReader(config, context.agent(), chunks, assignment, fetcher);
@@ -206,7 +210,8 @@ final class ClientConsumer implements Consumer {
     @Override
     public Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
         waits.checkExist(partitions);
-        final Map<TopicPartition, OffsetAndMetadata> offsets = waits.get(group().committed(), "committed offsets");
+        final Map<TopicPartition, OffsetAndMetadata> offsets =
+                waits.get(group().committed(Set.copyOf(partitions)), "committed offsets");
         offsets.keySet().retainAll(new HashSet<>(partitions));
         return offsets;
     }
@@ -248,6 +253,17 @@ final class ClientConsumer implements Consumer {
         moved.forEach(partition -> assignment.seek(partition, AssignedPartition.END));
         final long deadlineNs = waits.requestDeadlineNs();
         moved.forEach(partition -> resolve(partition, deadlineNs));
+    }
+
+    @Override
+    public void seekToCommitted() {
+        group();
+        assigned(assignment.names()).forEach(partition -> assignment.seek(partition, AssignedPartition.COMMITTED));
+    }
+
+    @Override
+    public GroupPositions groupPositions() {
+        return group().positions();
     }
 
     private List<AssignedPartition> assigned(Collection<TopicPartition> partitions) {
@@ -315,8 +331,9 @@ final class ClientConsumer implements Consumer {
         }
         context.agent().execute(() -> calls.values().forEach(context.calls()::add));
         final Map<TopicPartition, T> results = new LinkedHashMap<>();
-        calls.forEach(
-                (name, call) -> results.put(name, resultOf.apply(waits.get(call.result(), "offsets of " + name))));
+        calls.forEach((name, call) -> results.put(
+                name,
+                resultOf.apply(waits.get(call.result(), "offsets of " + name).seenWith(isolationLevel))));
         return results;
     }
 

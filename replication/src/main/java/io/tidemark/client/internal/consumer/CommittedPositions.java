@@ -15,12 +15,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Starts newly assigned partitions at the group's committed offsets. Client thread only. */
 final class CommittedPositions {
     private static final long RETRY_NS = 200_000_000L;
+    private static final long UNSTABLE_RETRY_NS = 50_000_000L;
 
     private record Key(@Nullable UUID topicId, int partition) {}
 
@@ -64,7 +67,7 @@ final class CommittedPositions {
             }
         }
         if (!asked.isEmpty()) {
-            requests.enqueue(new GroupRequest.FetchOffsets(requests.group()), (reply, failure) -> {
+            requests.enqueue(new GroupRequest.FetchOffsets(requests.group(), true), (reply, failure) -> {
                 apply(reply);
                 asked.clear();
             });
@@ -75,6 +78,10 @@ final class CommittedPositions {
         final Map<TopicPartition, OffsetAndMetadata> offsets = GroupRequests.currentOffsets(reply, metadata.view());
         final Map<Key, Long> safeBelow = new HashMap<>();
         reply.offsets().forEach(at -> safeBelow.put(new Key(at.topicId(), at.partition()), at.safeBelow()));
+        final Set<Key> unstable = reply.offsets().stream()
+                .filter(at -> at.offset() == GroupOffset.UNSTABLE)
+                .map(at -> new Key(at.topicId(), at.partition()))
+                .collect(Collectors.toSet());
         final List<AssignedPartition> unstarted = new ArrayList<>();
         for (AssignedPartition partition : asked) {
             if (!partition.wantsCommittedOffset()) {
@@ -83,6 +90,8 @@ final class CommittedPositions {
             final OffsetAndMetadata committed = offsets.get(partition.name());
             if (reply.code() != ErrorCode.NONE) {
                 fetcher.onError(partition, reply.code(), reply.message());
+            } else if (unstable.contains(new Key(partition.fetchTopicId(), partition.partition()))) {
+                askAtNs = Deadlines.after(nowNs, UNSTABLE_RETRY_NS);
             } else if (committed == null && isHidden(partition, reply)) {
                 fetcher.onTopicDenied(partition);
             } else if (committed == null && starts.isNeeded(partition.name())) {

@@ -3,6 +3,7 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.GroupPositions;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
@@ -11,14 +12,19 @@ import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,7 +67,7 @@ final class ConsumerGroup {
         this.assignment = assignment;
         this.fetcher = fetcher;
         this.requests = new GroupRequests(Objects.requireNonNull(config.groupId()), context);
-        this.starts = new GroupStarts(context, requests, config.autoOffsetReset());
+        this.starts = new GroupStarts(context, requests, config.autoOffsetReset(), config.isolationLevel());
         this.commits = new GroupCommits(context, assignment, fetcher, requests, commitMemory);
         this.member = new GroupMember(config, context, requests, starts, chunks);
         this.positions = new CommittedPositions(requests, starts, fetcher, context);
@@ -219,19 +225,52 @@ final class ConsumerGroup {
         return commits.explicit(sender(), offsets);
     }
 
-    /** Reads the group's offsets for the topics that the client knows. */
-    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> committed() {
-        final CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> result = new CompletableFuture<>();
+    GroupPositions positions() {
+        final Map<TopicPartition, OffsetAndMetadata> offsets = assignment.positions();
+        final Map<TopicPartition, UUID> topicIds = new HashMap<>();
+        for (TopicPartition name : offsets.keySet()) {
+            final UUID read = assignment.get(name).seen().topicId();
+            if (read != null) {
+                topicIds.put(name, read);
+            }
+        }
+        final Membership sender = sender();
+        return new GroupPositions(
+                requests.group(), sender.memberId(), sender.instanceId(), sender.generation(), offsets, topicIds);
+    }
+
+    /** Reads the group's offsets for the topics that the client knows, once no transaction may change the wanted. */
+    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> committed(Set<TopicPartition> wanted) {
+        final CompletableFuture<GroupReply> result = new CompletableFuture<>();
+        final GroupRequest request = new GroupRequest.FetchOffsets(requests.group(), true);
+        final Predicate<GroupOffset> isWanted = at ->
+                at.offset() == GroupOffset.UNSTABLE && wanted.contains(new TopicPartition(at.topic(), at.partition()));
         context.agent()
-                .execute(() -> requests.enqueue(new GroupRequest.FetchOffsets(requests.group()), (reply, failure) -> {
-                    if (failure == null) {
-                        result.complete(GroupRequests.currentOffsets(
-                                reply, context.metadata().view()));
-                    } else {
+                .execute(() -> requests.enqueue(request, (reply, failure) -> {
+                    if (failure != null) {
                         result.completeExceptionally(failure);
+                    } else if (reply.offsets().stream().noneMatch(isWanted)) {
+                        result.complete(reply);
+                    } else {
+                        // Outside the queue, which must not wait for a transaction.
+                        final var unused = requests.start(request, 0)
+                                .awaitStable(isWanted)
+                                .result()
+                                .whenComplete((stable, late) -> {
+                                    if (late == null && stable.code() == ErrorCode.NONE) {
+                                        result.complete(stable);
+                                    } else {
+                                        result.completeExceptionally(
+                                                late != null
+                                                        ? late
+                                                        : new TidemarkException(
+                                                                stable.code(), requests.describe(stable), null));
+                                    }
+                                });
                     }
                 }));
-        return result;
+        return result.thenApply(
+                reply -> GroupRequests.currentOffsets(reply, context.metadata().view()));
     }
 
     /** Also drives the fetcher, and returns its number of requests. Client thread only. */

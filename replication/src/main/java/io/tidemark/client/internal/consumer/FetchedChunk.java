@@ -7,6 +7,8 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.ReceivedBatches;
+import io.tidemark.wire.AbortedRange;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -30,6 +32,7 @@ final class FetchedChunk {
     private final @Nullable TidemarkException failure;
     private final @Nullable LogSlice lease;
     private final PrefetchShare share;
+    private List<AbortedRange> aborted = List.of();
     private long fetchedAtNs;
     private int readIndex;
     private int usableBytes;
@@ -64,7 +67,8 @@ final class FetchedChunk {
     }
 
     /** Copies the batches of a reply or takes over their lease, and counts them in the share until the release. */
-    static FetchedChunk of(AssignedPartition source, PrefetchShare share, Frame reply, long nowNs) {
+    static FetchedChunk of(
+            AssignedPartition source, PrefetchShare share, Frame reply, List<AbortedRange> aborted, long nowNs) {
         final LogSlice slice = reply.lease();
         final FetchedChunk chunk;
         if (slice == null) {
@@ -79,6 +83,7 @@ final class FetchedChunk {
             chunk = new FetchedChunk(source, share, view, slice.length(), null, lease);
             slice.transferTo(lease);
         }
+        chunk.aborted = aborted;
         chunk.fetchedAtNs = nowNs;
         chunk.counted = true;
         share.add(chunk.cost());
@@ -149,6 +154,19 @@ final class FetchedChunk {
             usableBytes += batch.sizeInBytes();
         }
         return endOffset;
+    }
+
+    /** Whether the reply lists the batch as aborted, as it does only for a consumer that reads committed records. */
+    boolean isAborted(RecordBatch batch) {
+        for (int i = 0; i < aborted.size() && batch.isTransactional(); i++) {
+            final AbortedRange range = aborted.get(i);
+            if (range.producerId() == batch.producerId()
+                    && batch.baseOffset() >= range.firstOffset()
+                    && batch.baseOffset() < range.endOffset()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     boolean hasNextBatch() {

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.MissedTombstonesException;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.ReadFrom;
@@ -14,6 +15,7 @@ import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.EpochSearch;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.LeaderRoute;
+import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.agent.ReplyHandler;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.LogSlice;
@@ -23,6 +25,7 @@ import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.AbortedRange;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -277,6 +280,7 @@ final class Fetcher {
                     .fetchOffset(partition.fetchOffset())
                     .maxBytes(request.maxBytes)
                     .allowFollower((short) (request.isToFollower ? 1 : 0))
+                    .readsCommitted((short) (readsCommitted() ? 1 : 0))
                     .maxWaitMs(reservedBytes > 0 ? 0 : (int) TimeUnit.NANOSECONDS.toMillis(maxWaitNs))
                     .lastFetchedEpoch(partition.fetchedEpochs().last());
         }
@@ -337,11 +341,6 @@ final class Fetcher {
         return true;
     }
 
-    /** Returns whether the failure says that the position belongs to no existing topic, as after a recreation. */
-    static boolean isOtherTopic(@Nullable TidemarkException failure) {
-        return failure instanceof OffsetOutOfRangeException outside && outside.logStartOffset() < 0;
-    }
-
     /** Resolves a placeholder. {@code epoch} is the leader epoch of the record before the offset, or -1. */
     void startAt(AssignedPartition partition, long offset, int epoch) {
         if (offset > 0) {
@@ -385,12 +384,16 @@ final class Fetcher {
         return true;
     }
 
+    private boolean readsCommitted() {
+        return config.isolationLevel() == IsolationLevel.READ_COMMITTED;
+    }
+
     private void onOffsets(AssignedPartition partition, Frame frame) {
         final OffsetsReplyDecoder reply =
                 reader.offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE && partition.fetchOffset() == AssignedPartition.END) {
-            startAtEnd(partition, reply.endOffset());
+            startAtEnd(partition, readsCommitted() ? OffsetsCall.stableEndOf(reply) : reply.endOffset());
         } else if (code == ErrorCode.NONE) {
             startAt(partition, reply.logStartOffset(), FetchedEpochs.NO_EPOCH);
         } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
@@ -404,8 +407,10 @@ final class Fetcher {
         final ConsumeReplyDecoder reply =
                 reader.consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
+        final long endOffset =
+                readsCommitted() && reply.lastStableOffset() >= 0 ? reply.lastStableOffset() : reply.highWatermark();
         if (code == ErrorCode.NONE) {
-            partition.fetchedHighWatermark(reply.highWatermark());
+            partition.fetchedHighWatermark(endOffset);
             partition.fetchHasBacklog(frame.payloadLength() > 0 || frame.lease() != null);
         }
         if (request.isToFollower && code != ErrorCode.NONE && code != ErrorCode.STALE_EPOCH) {
@@ -413,12 +418,12 @@ final class Fetcher {
             request.leaveFollower(false);
             onError(partition, ErrorCode.NOT_LEADER, reply.message());
         } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
-            stop(partition, outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
+            stop(partition, FetchFailures.outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
             onDiverged(partition, partition.fetchedEpochs().lostFrom(reply.lostFrom(), reply.lostAfterEpoch()));
         } else if (code == ErrorCode.CORRUPT_BATCH) {
             // The leader's own log is corrupt, and an operator may have to restore it.
-            onDenied(partition, cannotRead(partition, code, reply.message()));
+            onDenied(partition, FetchFailures.cannotRead(partition, code, reply.message()));
         } else if (code != ErrorCode.NONE) {
             onError(partition, code, reply.message());
         } else if (!partition
@@ -429,8 +434,8 @@ final class Fetcher {
                     new MissedTombstonesException(
                             partition.topic(), partition.partition(), partition.fetchOffset(), reply.removedBelow()));
         } else if (partition.fetchHasBacklog()) {
-            take(partition, frame, request, reply.highWatermark());
-        } else if (partition.fetchLacksEpoch() && partition.fetchOffset() == reply.highWatermark()) {
+            take(partition, frame, request, endOffset, AbortedRange.decode(reply));
+        } else if (partition.fetchLacksEpoch() && partition.fetchOffset() == endOffset) {
             startAtEnd(partition, partition.fetchOffset());
         } else {
             partition.fetchedTo(partition.fetchOffset());
@@ -448,7 +453,8 @@ final class Fetcher {
         }
     }
 
-    private void take(AssignedPartition partition, Frame frame, Request request, long highWatermark) {
+    private void take(
+            AssignedPartition partition, Frame frame, Request request, long highWatermark, List<AbortedRange> aborted) {
         final LogSlice lease = frame.lease();
         final int bytes = lease == null ? frame.payloadLength() : lease.length();
         final long arrivedNs = context.clock().nanoTime();
@@ -464,7 +470,7 @@ final class Fetcher {
             return;
         }
         // Before the fetch state changes, because the copy can fail for lack of memory.
-        final FetchedChunk chunk = FetchedChunk.of(partition, share, frame, arrivedNs);
+        final FetchedChunk chunk = FetchedChunk.of(partition, share, frame, aborted, arrivedNs);
         final long next;
         try {
             next = chunk.select(batch, highWatermark, lost -> stop(partition, lost));
@@ -487,18 +493,6 @@ final class Fetcher {
         chunks.signal();
     }
 
-    private static OffsetOutOfRangeException outOfRange(
-            AssignedPartition partition, long logStartOffset, long endOffset) {
-        return new OffsetOutOfRangeException(
-                "position outside the log: topic=" + partition.topic() + ", partition=" + partition.partition()
-                        + ", position=" + partition.fetchOffset() + ", logStartOffset=" + logStartOffset
-                        + ", endOffset=" + endOffset + "; seek into that range to continue",
-                partition.topic(),
-                partition.partition(),
-                logStartOffset,
-                endOffset);
-    }
-
     void onError(AssignedPartition partition, ErrorCode code, String text) {
         // INTERNAL comes from a failed lane, whose partitions move to other brokers.
         if (code.retriable() || code == ErrorCode.INTERNAL) {
@@ -510,17 +504,8 @@ final class Fetcher {
         } else if (AccessFailures.includes(code)) {
             onDenied(partition, AccessFailures.of(code, text));
         } else {
-            stop(partition, cannotRead(partition, code, text));
+            stop(partition, FetchFailures.cannotRead(partition, code, text));
         }
-    }
-
-    private static TidemarkException cannotRead(AssignedPartition partition, ErrorCode code, String text) {
-        return new TidemarkException(
-                code,
-                "cannot read: topic=" + partition.topic() + ", partition=" + partition.partition() + ", position="
-                        + partition.fetchOffset() + ", code=" + code + ", text="
-                        + (text.isEmpty() ? code.text() : text),
-                null);
     }
 
     void onTopicDenied(AssignedPartition partition) {

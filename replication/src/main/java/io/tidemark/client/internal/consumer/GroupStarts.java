@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TopicDescription;
@@ -40,6 +41,7 @@ final class GroupStarts {
     private final ClientAgent.Context context;
     private final GroupRequests requests;
     private final OffsetReset policy;
+    private final IsolationLevel isolationLevel;
 
     /** For each subscribed topic, the partitions to which the policy applies. */
     private final Map<String, TopicDescription> initial = new HashMap<>();
@@ -50,10 +52,12 @@ final class GroupStarts {
     private Membership member = Membership.NONE;
     private long markAtNs;
 
-    GroupStarts(ClientAgent.Context context, GroupRequests requests, OffsetReset policy) {
+    GroupStarts(
+            ClientAgent.Context context, GroupRequests requests, OffsetReset policy, IsolationLevel isolationLevel) {
         this.context = context;
         this.requests = requests;
         this.policy = policy;
+        this.isolationLevel = isolationLevel;
     }
 
     /**
@@ -132,7 +136,7 @@ final class GroupStarts {
         }
         requests.enqueueCommit(
                 member,
-                () -> requests.start(new GroupRequest.FetchOffsets(requests.group()), 0)
+                () -> requests.start(new GroupRequest.FetchOffsets(requests.group(), true), 0)
                         .result()
                         .thenCompose(reply -> lookUp(wanted, reply)),
                 callback);
@@ -155,13 +159,17 @@ final class GroupStarts {
 
     private static boolean replaces(GroupOffset start, GroupOffset stored) {
         return stored.topicId().equals(start.topicId())
-                && (stored.partition() < 0 || (stored.partition() == start.partition() && stored.offset() >= 0));
+                && (stored.partition() < 0
+                        || (stored.partition() == start.partition()
+                                && (stored.offset() >= 0 || stored.offset() == GroupOffset.UNSTABLE)));
     }
 
     private CompletableFuture<GroupOffset> startOf(TopicPartition name) {
         final long deadlineNs = Deadlines.after(context.clock().nanoTime(), EpochSearch.TIMEOUT_NS);
         return OffsetsCall.bounds(context, name, deadlineNs).thenCompose(log -> {
-            final long offset = policy != OffsetReset.LATEST || isNew(name, log.topicId()) ? log.start() : log.end();
+            final long offset = policy != OffsetReset.LATEST || isNew(name, log.topicId())
+                    ? log.start()
+                    : log.seenWith(isolationLevel).end();
             return EpochSearch.epochBefore(context, name, offset)
                     .thenApply(
                             epoch -> new GroupOffset(name.topic(), log.topicId(), name.partition(), offset, epoch, ""));

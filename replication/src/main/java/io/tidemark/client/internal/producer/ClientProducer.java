@@ -6,6 +6,7 @@ import io.tidemark.client.AppendCondition;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.GroupPositions;
 import io.tidemark.client.OffsetCallback;
 import io.tidemark.client.Partitioner;
 import io.tidemark.client.Producer;
@@ -28,7 +29,6 @@ import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
-import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,8 +37,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
@@ -61,16 +59,14 @@ final class ClientProducer implements Producer {
     private final EpochClock epochClock;
     private final BatchPool pool;
     private final Sender sender;
+    private final @Nullable ProducerTransactions transactions;
     private final DeferredSends deferred;
     private final ConditionalAppends conditional;
     private final ConcurrentHashMap<String, TopicQueues> topics = new ConcurrentHashMap<>();
     private final long blockTimeoutNs;
     private final long deliveryTimeoutNs;
 
-    /** Lets flushing threads wait for the client thread. Taken per batch, and only during a flush. */
-    private final ReentrantLock flushLock = new ReentrantLock();
-
-    private final Condition completed = flushLock.newCondition();
+    private final Flushes flushes = new Flushes();
     private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private volatile boolean closed;
     private volatile long closeDeadlineNs;
@@ -88,7 +84,9 @@ final class ClientProducer implements Producer {
         final Compressors compressors = owner.compressors();
         this.pool = new BatchPool(
                 new BatchSizes(config.batchBytes(), config.bufferBytes(), config.batchGrowth(), limit), host);
-        this.sender = new Sender(config, pool, context, compressors.source(config.compression()), this::onCompleted);
+        this.sender =
+                new Sender(config, pool, context, compressors.source(config.compression()), flushes, this::isFlushed);
+        this.transactions = sender.transactions();
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
         this.conditional = new ConditionalAppends(config, context, compressors.source(config.compression()), host);
@@ -103,6 +101,10 @@ final class ClientProducer implements Producer {
 
     /** Returns the amount of work done. Client thread only. */
     int tick(long nowNs) {
+        if (transactions != null) {
+            // Before the sends to admit them, and after them to add their partitions or to commit.
+            return transactions.tick(nowNs) + deferred.tick() + sender.tick(nowNs) + transactions.tick(nowNs);
+        }
         return deferred.tick() + conditional.tick() + sender.tick(nowNs);
     }
 
@@ -434,13 +436,17 @@ final class ClientProducer implements Producer {
                 record.topic(),
                 (int) Math.max(0, partitionOf(record)),
                 bytes,
-                callback,
+                (topic, partition, offset, failure) -> fail(callback, topic, Objects.requireNonNull(failure)),
                 () -> appendNow(record, bytes, callback));
     }
 
     /** Checks that a record can be accepted, and returns the size of its key, value and headers. */
     private int checkRecord(String topic, int keyLength, int valueLength, @Nullable RecordHeaders headers) {
         checkOpen();
+        final RuntimeException rejection = transactions == null ? null : transactions.rejectSend();
+        if (rejection != null) {
+            throw rejection;
+        }
         final int headersBytes = headers == null ? 0 : headers.sizeInBytes();
         Objects.requireNonNull(topic, "topic");
         final long size = (long) keyLength + valueLength + headersBytes;
@@ -466,11 +472,10 @@ final class ClientProducer implements Producer {
                 }
             } catch (UnknownTopicException e) {
                 agent.metrics().onSendFailed(1);
-                callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, e);
+                fail(callback, topic, e);
                 return null;
             } catch (AuthorizationException e) {
-                callback.onOffset(
-                        topic, -1, RecordPosition.NO_OFFSET, metadata.denial(Right.WRITE, ResourceType.TOPIC, topic));
+                fail(callback, topic, metadata.denial(Right.WRITE, ResourceType.TOPIC, topic));
                 return null;
             }
             queues = topics.computeIfAbsent(
@@ -486,10 +491,25 @@ final class ClientProducer implements Producer {
         return keyHash == NO_HASH ? queues.next(view, bytes) : queues.byKeyHash(view, (int) keyHash);
     }
 
+    /** Fails a record that reached no queue. */
+    private void fail(OffsetCallback callback, String topic, TidemarkException failure) {
+        if (transactions != null) {
+            transactions.onSendFailed(failure);
+        }
+        callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, failure);
+    }
+
     /** Waits for memory if necessary. Returns with the queue locked until {@link #endAppend}. */
     private BatchBuilder beginAppend(PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey) {
         final BatchBuilder batch = queue.beginAppend(contentBytes, callback, hasKey, clock);
-        return batch != null ? batch : awaitAppend(queue, contentBytes, callback, hasKey);
+        final BatchBuilder room = batch != null ? batch : awaitAppend(queue, contentBytes, callback, hasKey);
+        // Another thread may have ended the transaction meanwhile.
+        final RuntimeException rejection = transactions == null ? null : transactions.rejectSend();
+        if (rejection != null) {
+            endAppend(queue);
+            throw rejection;
+        }
+        return room;
     }
 
     private BatchBuilder awaitAppend(PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey) {
@@ -573,9 +593,42 @@ final class ClientProducer implements Producer {
     public CompletableFuture<RecordPosition> appendIf(
             String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
         checkOpen();
+        if (transactions != null) {
+            throw new IllegalStateException(
+                    "appendIf cannot be part of a transaction; use a producer without a transactional id");
+        }
         return TopicNames.isLegal(topic)
                 ? conditional.add(topic, partition, condition, records)
                 : CompletableFuture.failedFuture(TopicNames.illegal(topic));
+    }
+
+    @Override
+    public void beginTransaction() {
+        transactions().await(transactions()::begin);
+    }
+
+    @Override
+    public void sendOffsets(GroupPositions positions) {
+        transactions().await(() -> transactions().sendOffsets(positions));
+    }
+
+    @Override
+    public void commitTransaction() {
+        transactions().await(transactions()::commit);
+    }
+
+    @Override
+    public void abortTransaction() {
+        transactions().await(transactions()::abort);
+    }
+
+    ProducerTransactions transactions() {
+        checkOpen();
+        if (transactions == null) {
+            throw new IllegalStateException(
+                    "the producer has no transactions; set transactionalId in its ProducerConfig");
+        }
+        return transactions;
     }
 
     @Override
@@ -588,54 +641,13 @@ final class ClientProducer implements Producer {
         conditional.flush();
         final List<PartitionQueue> queues = new ArrayList<>();
         topics.values().forEach(topic -> topic.addBusyTo(queues));
-        final long[] targets = new long[queues.size()];
-        for (int i = 0; i < targets.length; i++) {
-            targets[i] = queues.get(i).appendedCount();
-        }
-        flushLock.lock();
-        try {
-            sender.flushers().incrementAndGet();
-            agent.wakeUp();
-            for (int i = 0; i < targets.length; i++) {
-                while (queues.get(i).completedCount() - targets[i] < 0 && !finished.isDone()) {
-                    // A signal can be lost while the heap is full.
-                    if (!completed.await(1, TimeUnit.SECONDS)) {
-                        agent.cleanUpIfAbandoned();
-                    }
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw flushInterrupted(e);
-        } finally {
-            flushLock.unlock();
-            sender.flushers().decrementAndGet();
-        }
-    }
-
-    static TidemarkException flushInterrupted(InterruptedException cause) {
-        return new TidemarkException(
-                ErrorCode.REQUEST_TIMED_OUT,
-                "interrupted while flushing; the records are still being sent",
-                cause,
-                true);
+        flushes.await(queues, agent, finished);
     }
 
     private List<PartitionQueue> allQueues() {
         final List<PartitionQueue> all = new ArrayList<>();
         topics.values().forEach(queues -> queues.addTo(all));
         return all;
-    }
-
-    private void onCompleted() {
-        if (sender.flushers().get() > 0) {
-            flushLock.lock();
-            try {
-                completed.signalAll();
-            } finally {
-                flushLock.unlock();
-            }
-        }
     }
 
     @Override
@@ -660,7 +672,7 @@ final class ClientProducer implements Producer {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             if (!isFlushed()) {
-                throw flushInterrupted(e);
+                throw Flushes.interrupted(e);
             }
         }
     }
@@ -672,8 +684,7 @@ final class ClientProducer implements Producer {
             if (!closed || closeDeadlineNs - deadlineNs > 0) {
                 closeDeadlineNs = deadlineNs;
                 closed = true;
-                // Never decremented: the remaining batches must not linger.
-                sender.flushers().incrementAndGet();
+                flushes.startForGood();
                 agent.wakeUp();
             }
         }
@@ -684,7 +695,7 @@ final class ClientProducer implements Producer {
         if (!closed) {
             return false;
         }
-        if (ended != null || (sender.isIdle() && isFlushed())) {
+        if (ended != null || (transactions == null ? sender.isIdle() && isFlushed() : transactions.close())) {
             end(closedException());
         } else if (Deadlines.passed(clock.nanoTime(), closeDeadlineNs)) {
             end(new ClientClosedException("the producer is closed; its close timeout ended incomplete sends"));
@@ -708,13 +719,11 @@ final class ClientProducer implements Producer {
         sender.failAll(allQueues(), failure);
         deferred.failAll(failure);
         conditional.failAll(failure);
-        finished.complete(true);
-        flushLock.lock();
-        try {
-            completed.signalAll();
-        } finally {
-            flushLock.unlock();
+        if (transactions != null) {
+            transactions.end(failure);
         }
+        finished.complete(true);
+        flushes.onProgress();
     }
 
     @Override

@@ -41,7 +41,7 @@ final class ConditionalAppends {
     private final int overheadBytes;
     private final ClientAgent.Context context;
     private final Compressors.@Nullable Source compression;
-    private final ProducerIdentity identity = new ProducerIdentity(true);
+    private final ProducerIdentity identity = new ProducerIdentity(true, false);
     private final Map<Target, Partition> partitions = new HashMap<>();
     private final Set<Append> incomplete = ConcurrentHashMap.newKeySet();
     private final List<Partition> active = new ArrayList<>();
@@ -240,7 +240,7 @@ final class ConditionalAppends {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw ClientProducer.flushInterrupted(e);
+            throw Flushes.interrupted(e);
         }
     }
 

@@ -310,6 +310,11 @@ final class ProducerBatch {
         isSealed = false;
     }
 
+    /** Call before the batch is compressed or sealed. */
+    void markTransactional() {
+        builder.transactional(true);
+    }
+
     boolean isStamped() {
         return stamped;
     }
@@ -461,9 +466,11 @@ final class ProducerBatch {
     /** Returns the failure if the callbacks were invoked before it was known, and otherwise null. */
     @Nullable
     TidemarkException unreportedFailure() {
-        if (!isReported) {
-            return null;
-        }
+        return isReported ? firstFailure() : null;
+    }
+
+    @Nullable
+    TidemarkException firstFailure() {
         return parts == null ? failure : parts.firstFailure();
     }
 

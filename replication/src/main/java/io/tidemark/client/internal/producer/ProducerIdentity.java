@@ -26,15 +26,23 @@ final class ProducerIdentity {
     }
 
     private final boolean idempotent;
+    private final boolean isAssigned;
     private State state;
     private InitProducerIdCall.Granted granted = NONE;
     private InitProducerIdCall.Granted previous = NONE;
     private @Nullable InitProducerIdCall call;
     private long term;
 
-    ProducerIdentity(boolean idempotent) {
-        this.idempotent = idempotent;
-        this.state = idempotent ? State.REQUESTING : State.READY;
+    ProducerIdentity(boolean idempotent, boolean isAssigned) {
+        this.isAssigned = isAssigned;
+        this.idempotent = idempotent || isAssigned;
+        this.state = idempotent && !isAssigned ? State.REQUESTING : State.READY;
+    }
+
+    /** Sets the identity of a transactional producer, which changes only between transactions. */
+    void assign(long producerId, short epoch) {
+        granted = new InitProducerIdCall.Granted(producerId, epoch);
+        term++;
     }
 
     boolean isIdempotent() {
@@ -62,7 +70,7 @@ final class ProducerIdentity {
 
     /** Starts draining for a new epoch or, if {@code newId} is set, a new id. */
     void raiseEpoch(boolean newId) {
-        if (!idempotent) {
+        if (!idempotent || isAssigned) {
             return;
         }
         if (newId) {

@@ -41,6 +41,11 @@ public final class Producers implements ClientTask {
         return producer;
     }
 
+    /** Returns the transactions of a producer from {@link #open}, for a caller that must not block. */
+    public static ProducerTransactions transactionsOf(Producer producer) {
+        return ((ClientProducer) producer).transactions();
+    }
+
     Compressors compressors() {
         return compressors;
     }

@@ -14,8 +14,13 @@ enum ReplyKind {
     static ReplyKind of(ErrorCode code) {
         return switch (code) {
             case NONE, DUPLICATE_SEQUENCE -> STORED;
-            case UNKNOWN_TOPIC, STALE_EPOCH, UNKNOWN_EPOCH, NOT_ENOUGH_REPLICAS, CORRUPT_BATCH, BACK_PRESSURE ->
-                RETRY_NOT_STORED;
+            case UNKNOWN_TOPIC,
+                    STALE_EPOCH,
+                    UNKNOWN_EPOCH,
+                    NOT_ENOUGH_REPLICAS,
+                    CORRUPT_BATCH,
+                    BACK_PRESSURE,
+                    CONCURRENT_TRANSACTIONS -> RETRY_NOT_STORED;
             // INTERNAL also stands for codes that this version does not know.
             case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL ->
                 RETRY_MAYBE_STORED;

@@ -3,12 +3,10 @@ package io.tidemark.client.internal.producer;
 import io.tidemark.client.Acks;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.DeliveryTimeoutException;
-import io.tidemark.client.NotEnoughReplicasException;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.BrokerConnections;
 import io.tidemark.client.internal.agent.Calls;
@@ -22,23 +20,26 @@ import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.KafkaAppend;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.TransactionRef;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.EpochClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and completes one producer's batches. Client thread only, except for {@link #onNewBatch} and the flush counter.
+ * Sends and completes one producer's batches. Client thread only, except for {@link #onNewBatch}.
  *
  * <p>At most {@link PartitionQueue#WINDOW_MAX} batches per partition are in flight. They complete in send order and are
  * retried in that order with their original sequences. The broker rejects a batch that overtakes a lost one, and it is
@@ -53,12 +54,6 @@ import org.jspecify.annotations.Nullable;
  * opened a new log, and after it has handed over its leadership. Only the callbacks do not wait for the reply.
  */
 final class Sender {
-    private static final long RETRY_PAUSE_NS = 20_000_000L;
-    /** Long enough for a metadata refresh, so that limited retries are not spent on the former leader. */
-    private static final long LIMITED_RETRY_PAUSE_NS = 100_000_000L;
-
-    private static final long RETRY_PAUSE_MAX_NS = 1_000_000_000L;
-    private static final int AGE_PER_PAUSE = 4;
     private static final long TIMER_NS = 10_000_000L;
 
     /** With so many batches in flight, more requests only lengthen the brokers' queues. */
@@ -70,20 +65,21 @@ final class Sender {
     private final BrokerConnections connections;
     private final Metadata metadata;
     private final Calls calls;
+    private final Retries retries;
     private final long requestTimeoutNs;
     private final long lingerNs;
     private final ProducerIdentity identity;
+    private final @Nullable ProducerTransactions transactions;
     private final ClientAgent agent;
     private final EpochClock epochClock;
     /** A stack linked through the queues, so that a send allocates no node. */
     private final AtomicReference<@Nullable PartitionQueue> newlyListed = new AtomicReference<>();
 
-    private final AtomicInteger flushers = new AtomicInteger();
     private final List<PartitionQueue> active = new ArrayList<>();
     private final LateFailures lateFailures = new LateFailures();
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
-    private final Runnable onCompleted;
+    private final Flushes flushes;
     private final SplittableRandom order = new SplittableRandom(1);
 
     /** Queues that were taken off the stack. A field, so that a failed allocation loses none. */
@@ -102,7 +98,8 @@ final class Sender {
             BatchPool pool,
             ClientAgent.Context context,
             Compressors.@Nullable Source compression,
-            Runnable onCompleted) {
+            Flushes flushes,
+            BooleanSupplier isFlushed) {
         this.config = config;
         this.pool = pool;
         this.compression = compression;
@@ -111,12 +108,23 @@ final class Sender {
         this.connections = context.connections();
         this.metadata = context.metadata();
         this.calls = context.calls();
+        this.retries = new Retries(config, context);
         this.requestTimeoutNs = context.requestTimeoutNs();
         // Records must not expire while they linger.
         this.lingerNs =
                 Math.min(Deadlines.durationNs(config.linger()), Deadlines.durationNs(config.deliveryTimeout()) / 2);
-        this.identity = new ProducerIdentity(config.idempotent() && config.acks() == Acks.ALL);
-        this.onCompleted = onCompleted;
+        this.identity = new ProducerIdentity(
+                config.idempotent() && config.acks() == Acks.ALL, config.transactionalId() != null);
+        this.transactions = config.transactionalId() == null
+                ? null
+                : new ProducerTransactions(config, context, identity, () -> isIdle() && isFlushed.getAsBoolean());
+        this.flushes = flushes;
+    }
+
+    /** Returns null unless the producer has a transactional id. */
+    @Nullable
+    ProducerTransactions transactions() {
+        return transactions;
     }
 
     /** Reports that a queue has a new batch. Thread-safe. */
@@ -136,11 +144,6 @@ final class Sender {
     /** Whether every record is completed. */
     boolean isIdle() {
         return active.isEmpty() && arriving == null && newlyListed.get() == null;
-    }
-
-    /** Counts the flushing threads; linger is disabled while there are any. Thread-safe. */
-    AtomicInteger flushers() {
-        return flushers;
     }
 
     /** Sends and completes the batches that are due, and returns their number. */
@@ -170,7 +173,8 @@ final class Sender {
             timersAtNs = Deadlines.after(now, TIMER_NS);
         }
         nextDueNs = Deadlines.after(now, Deadlines.FOREVER_NS);
-        final boolean hasBacklog = flushers.get() == 0 && (batchesInWindows >= BACKLOG_BATCHES || pool.isLow());
+        final TidemarkException aborted = transactions == null ? null : transactions.failureOfSends();
+        final boolean hasBacklog = !isFlushing() && (batchesInWindows >= BACKLOG_BATCHES || pool.isLow());
         batchesInWindows = 0;
         if (wasBlocked) {
             // In a fixed order, the same partitions would take all the room that a slow connection has.
@@ -180,6 +184,9 @@ final class Sender {
         int work = 0;
         for (int i = active.size() - 1; i >= 0; i--) {
             final PartitionQueue queue = active.get(i);
+            if (aborted != null) {
+                work += failBatches(queue, aborted);
+            }
             if (timers) {
                 work += expire(queue) + failWithoutAccess(queue);
                 learnLimits(queue);
@@ -223,6 +230,11 @@ final class Sender {
             metadata.refresh();
             return 0;
         }
+        if (transactions != null
+                && !transactions.admits(
+                        queue, Objects.requireNonNull(queue.route().topicId()))) {
+            return 0;
+        }
         if (!connection.isWritable()) {
             // There may be no request in flight whose late reply would reveal a silent leader.
             metadata.poll();
@@ -258,6 +270,9 @@ final class Sender {
                 return sent;
             }
             window.addLast(batch);
+            if (transactions != null) {
+                batch.markTransactional();
+            }
             if (compression != null) {
                 batch.compress(compression);
             }
@@ -341,7 +356,11 @@ final class Sender {
     }
 
     private long lingerNow() {
-        return flushers.get() > 0 || pool.hasWaiters() ? 0 : lingerNs;
+        return isFlushing() || pool.hasWaiters() ? 0 : lingerNs;
+    }
+
+    private boolean isFlushing() {
+        return flushes.isAny() || (transactions != null && transactions.isFlushing());
     }
 
     private void noteLinger(PartitionQueue queue) {
@@ -386,7 +405,12 @@ final class Sender {
                 .topicIdHigh(topicId.getMostSignificantBits())
                 .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(queue.partition())
-                .leaderEpoch(-1)
+                // A new epoch would abort a transaction, so a leader that has forgotten its producer lets it continue.
+                .leaderEpoch(
+                        transactions == null
+                                ? -1
+                                : queue.isFirstUnsettled(batch) ? KafkaAppend.OLDEST_BATCH : KafkaAppend.ANY_BATCH)
+                .transactionNumber(transactions == null ? TransactionRef.ANY : transactions.number())
                 .acks((config.acks() == Acks.NONE ? Acks.LEADER : config.acks()).code())
                 .timeoutMs((int) Math.max(1, Math.min(Integer.MAX_VALUE, leftNs / 1_000_000L)));
         if (batch.wasSent()) {
@@ -454,30 +478,8 @@ final class Sender {
     }
 
     private void failUndelivered(PartitionQueue queue, ProducerBatch batch, String why, String limit) {
-        final boolean open = batch.isOutcomeUnknown();
-        final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
-                + batch.recordCount() + ", " + limit + ", lastFailure="
-                + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
-                + metadata.view().offlineClause(queue.topic(), queue.partition())
-                + connections.cluster().warning();
-        if (!open && metadata.isGone(queue.topic())) {
-            batch.fail(new UnknownTopicException("not stored, the topic no longer exists: " + where));
-        } else if (!open && batch.lastCode() == ErrorCode.NOT_ENOUGH_REPLICAS) {
-            batch.fail(new NotEnoughReplicasException("not stored, too few replicas were in sync: " + where));
-        } else if (open) {
-            final String reason = metadata.isGone(queue.topic()) ? "the topic was deleted" : why;
-            batch.fail(new DeliveryTimeoutException("outcome unknown, " + reason + ": " + where));
-        } else {
-            final String outcome =
-                    Deadlines.passed(nowNs, batch.deadlineNs()) ? "not stored in time" : "not stored, " + why;
-            batch.fail(new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, outcome + ": " + where, false));
-        }
+        batch.fail(retries.undelivered(queue, batch, why, limit, nowNs));
         gap(batch);
-    }
-
-    private String failureOfRoute(PartitionQueue queue) {
-        final BrokerConnection leader = leaderOf(queue);
-        return leader == null ? "the partition has no live leader" : leader.address() + ": " + leader.lastFailure();
     }
 
     private @Nullable BrokerConnection leaderOf(PartitionQueue queue) {
@@ -496,6 +498,10 @@ final class Sender {
         int count = 0;
         ProducerBatch first = window.peekFirst();
         while (first != null && first.state() == ProducerBatch.State.DONE) {
+            final TidemarkException failure = transactions == null ? null : first.firstFailure();
+            if (transactions != null && failure != null) {
+                transactions.onSendFailed(failure);
+            }
             window.removeFirst();
             try {
                 first.countIn(agent.metrics(), nowNs);
@@ -503,7 +509,7 @@ final class Sender {
             } finally {
                 first.complete(queue.topic(), queue.partition(), agent);
                 queue.completed(first);
-                onCompleted.run();
+                flushes.onProgress();
             }
             count++;
             first = window.peekFirst();
@@ -515,17 +521,25 @@ final class Sender {
     void failAll(Iterable<PartitionQueue> queues, TidemarkException failure) {
         for (PartitionQueue queue : queues) {
             queue.close();
-            do {
-                queue.fillWindow(nowNs);
-                for (ProducerBatch left : queue.window()) {
-                    if (left.state() != ProducerBatch.State.DONE) {
-                        left.fail(left.isOutcomeUnknown() ? failure.withUnknownOutcome() : failure);
-                    }
-                }
-            } while (complete(queue) > 0);
+            failBatches(queue, failure);
         }
         active.clear();
         lateFailures.log();
+    }
+
+    private int failBatches(PartitionQueue queue, TidemarkException failure) {
+        for (int total = 0, count; ; total += count) {
+            queue.fillWindow(nowNs);
+            for (ProducerBatch left : queue.window()) {
+                if (left.state() != ProducerBatch.State.DONE) {
+                    left.fail(left.isOutcomeUnknown() ? failure.withUnknownOutcome() : failure);
+                }
+            }
+            count = complete(queue);
+            if (count == 0) {
+                return total;
+            }
+        }
     }
 
     private void onReply(PartitionQueue queue, ProducerBatch batch, Frame frame) {
@@ -563,7 +577,7 @@ final class Sender {
                 code,
                 code + ": " + (text.isEmpty() ? code.text() : text),
                 stored,
-                Deadlines.after(nowNs, pauseAfter(batch, code)));
+                Deadlines.after(nowNs, retries.pauseNs(batch, code, nowNs)));
         metadata.refresh();
     }
 
@@ -574,16 +588,10 @@ final class Sender {
         }
     }
 
-    /** A new leader is found within moments; missing replicas and internal errors can last, so those back off. */
-    private long pauseAfter(ProducerBatch batch, ErrorCode code) {
-        if (code != ErrorCode.NOT_ENOUGH_REPLICAS && code != ErrorCode.INTERNAL) {
-            return config.retries() == Integer.MAX_VALUE ? RETRY_PAUSE_NS : LIMITED_RETRY_PAUSE_NS;
-        }
-        return Math.max(RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.createdNs()) / AGE_PER_PAUSE));
-    }
-
     private void onSequenceRejected(PartitionQueue queue, ProducerBatch batch, ErrorCode code, String text) {
-        if (queue.isFirstUnsettled(batch) || identity.isDraining()) {
+        if (transactions != null && queue.isFirstUnsettled(batch)) {
+            batch.fail(new TidemarkException(code, text, null, batch.maybeStored()));
+        } else if (queue.isFirstUnsettled(batch) || identity.isDraining()) {
             if (batch.maybeStored()) {
                 batch.fail(new DeliveryTimeoutException("outcome unknown, the broker cannot detect a duplicate: topic="
                         + queue.topic() + ", partition=" + queue.partition() + ", records=" + batch.recordCount()

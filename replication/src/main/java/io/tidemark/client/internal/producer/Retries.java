@@ -1,0 +1,70 @@
+package io.tidemark.client.internal.producer;
+
+import io.tidemark.client.DeliveryTimeoutException;
+import io.tidemark.client.NotEnoughReplicasException;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.internal.agent.BrokerConnection;
+import io.tidemark.client.internal.agent.BrokerConnections;
+import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.agent.Metadata;
+import io.tidemark.wire.ErrorCode;
+
+/** How long a batch waits before it is sent again, and how it fails when it may not be. Client thread only. */
+final class Retries {
+    private static final long RETRY_PAUSE_NS = 20_000_000L;
+    /** Long enough for a metadata refresh, so that limited retries are not spent on the former leader. */
+    private static final long LIMITED_RETRY_PAUSE_NS = 100_000_000L;
+
+    private static final long RETRY_PAUSE_MAX_NS = 1_000_000_000L;
+    private static final int AGE_PER_PAUSE = 4;
+
+    private final boolean isLimited;
+    private final Metadata metadata;
+    private final BrokerConnections connections;
+
+    Retries(ProducerConfig config, ClientAgent.Context context) {
+        this.isLimited = config.retries() != Integer.MAX_VALUE;
+        this.metadata = context.metadata();
+        this.connections = context.connections();
+    }
+
+    /** A new leader is found within moments; missing replicas and internal errors can last, so those back off. */
+    long pauseNs(ProducerBatch batch, ErrorCode code, long nowNs) {
+        if (code != ErrorCode.NOT_ENOUGH_REPLICAS && code != ErrorCode.INTERNAL) {
+            return isLimited ? LIMITED_RETRY_PAUSE_NS : RETRY_PAUSE_NS;
+        }
+        return Math.max(RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.createdNs()) / AGE_PER_PAUSE));
+    }
+
+    /** Returns the failure of a batch that has reached {@code limit}. */
+    TidemarkException undelivered(PartitionQueue queue, ProducerBatch batch, String why, String limit, long nowNs) {
+        final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
+                + batch.recordCount() + ", " + limit + ", lastFailure="
+                + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
+                + metadata.view().offlineClause(queue.topic(), queue.partition())
+                + connections.cluster().warning();
+        final boolean isGone = metadata.isGone(queue.topic());
+        if (batch.isOutcomeUnknown()) {
+            return new DeliveryTimeoutException(
+                    "outcome unknown, " + (isGone ? "the topic was deleted" : why) + ": " + where);
+        }
+        if (isGone) {
+            return new UnknownTopicException("not stored, the topic no longer exists: " + where);
+        }
+        if (batch.lastCode() == ErrorCode.NOT_ENOUGH_REPLICAS) {
+            return new NotEnoughReplicasException("not stored, too few replicas were in sync: " + where);
+        }
+        final String outcome =
+                Deadlines.passed(nowNs, batch.deadlineNs()) ? "not stored in time" : "not stored, " + why;
+        return new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, outcome + ": " + where, false);
+    }
+
+    private String failureOfRoute(PartitionQueue queue) {
+        final BrokerConnection leader =
+                queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
+        return leader == null ? "the partition has no live leader" : leader.address() + ": " + leader.lastFailure();
+    }
+}

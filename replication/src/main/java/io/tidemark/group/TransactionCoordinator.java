@@ -1,0 +1,451 @@
+package io.tidemark.group;
+
+import io.tidemark.group.TransactionRecord.State;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.TransactionTable;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupsTopic;
+import io.tidemark.wire.TransactionRef;
+import io.tidemark.wire.TransactionRequest;
+import java.nio.BufferUnderflowException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transactional ids in one partition of the groups topic, for one leader epoch (R24). As for a {@link
+ * GroupCoordinator}, a change takes effect when it is appended, and the caller holds each reply until the log is
+ * committed. Timeouts are monotonic, and start again with each coordinator.
+ */
+public final class TransactionCoordinator {
+    /** Leaves one epoch for an abort. */
+    private static final int EPOCH_MAX = Short.MAX_VALUE - 1;
+
+    private static final int NUMBER_MAX = Integer.MAX_VALUE - 1;
+    private static final long WAIT_MS = 5_000;
+    private static final long SCAN_INTERVAL_MS = 50;
+
+    /** The next transaction usually replaces the record before, which saves a round of replication. */
+    private static final long STORE_DELAY_MS = 1_000;
+
+    private record Waiting(TransactionRequest request, Consumer<GroupReply> reply, long deadlineMs) {}
+
+    private final GroupLog log;
+    private final TransactionHost host;
+    private final TransactionIds ids;
+    private final Map<String, Long> timeouts = new LinkedHashMap<>();
+    private final Map<String, Waiting> waiting = new LinkedHashMap<>();
+
+    /** The ids whose markers are committed, but whose record does not say so yet. */
+    private final Set<String> unstored = new LinkedHashSet<>();
+
+    private long lastIdSeed;
+    private long scanAtMs = Long.MAX_VALUE;
+    private long storeAtMs = Long.MAX_VALUE;
+
+    public TransactionCoordinator(GroupMemory memory, GroupLog log, TransactionHost host) {
+        this.log = log;
+        this.host = host;
+        ids = new TransactionIds(memory);
+        // A counter would repeat ids after a restore. Each step mixes, so that nearby inputs share no ids.
+        long seed = mix(host.timeMs()) + host.partition().topicId().getLeastSignificantBits();
+        seed = mix(seed) + (long) host.leaderEpoch() * GroupsTopic.PARTITIONS;
+        lastIdSeed = mix(seed + host.partition().partition());
+    }
+
+    /** The finalizer of SplitMix64. */
+    private static long mix(long value) {
+        long mixed = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
+        mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
+        return mixed ^ (mixed >>> 31);
+    }
+
+    /** Applies a stored record before {@link #start}. Returns false if it is malformed or of another type. */
+    public boolean replay(GroupLog.Entry entry) {
+        try {
+            String id = TransactionRecord.idOf(entry);
+            if (id != null) {
+                ids.set(id, entry.value() == null ? null : TransactionRecord.decode(entry.value()), true);
+            }
+            return id != null;
+        } catch (BufferUnderflowException malformed) {
+            return false;
+        }
+    }
+
+    /** Continues the open transactions. One from before a loss of records may lack partitions, and is aborted. */
+    public void start(long nowMs) {
+        ids.all().forEach((id, record) -> {
+            if (record.isEnding()) {
+                writeMarkers(id, record);
+            } else if (record.isOpen()) {
+                expireAt(id, isOutdated(record) ? nowMs : nowMs + record.timeoutMs());
+            }
+        });
+    }
+
+    /** Returns the memory to the broker. The coordinator must not be used afterwards. */
+    public void close() {
+        ids.release();
+    }
+
+    /** Handles any request except a Find. An Init or Add may get its reply during a later call. */
+    public void handle(TransactionRequest request, Consumer<GroupReply> reply, long nowMs) {
+        GroupReply invalid = GroupLimits.check(request);
+        GroupReply result = invalid == null ? execute(request, nowMs) : invalid;
+        if (result == null) {
+            Waiting replaced = waiting.put(request.id(), new Waiting(request, reply, nowMs + WAIT_MS));
+            scanAtMs = Math.min(scanAtMs, nowMs + WAIT_MS);
+            if (replaced != null) {
+                replaced.reply.accept(error(ErrorCode.CONCURRENT_TRANSACTIONS, request.id(), ""));
+            }
+        } else {
+            reply.accept(invalid == null ? confirmed(result) : result);
+        }
+    }
+
+    /**
+     * A former leader would reject what only its successor knows of. A final rejection therefore waits for an append,
+     * which only the leader can commit.
+     */
+    private GroupReply confirmed(GroupReply reply) {
+        if (reply.code() == ErrorCode.NONE || reply.code().retriable()) {
+            return reply;
+        }
+        GroupReply appended = log.append(List.of(new GroupLog.Entry(TransactionRecord.key(""), null)))
+                .reply();
+        return appended.code() == ErrorCode.NONE ? reply : appended;
+    }
+
+    /** Returns null if the request must wait for the markers of the previous transaction. */
+    private @Nullable GroupReply execute(TransactionRequest request, long nowMs) {
+        if (request instanceof TransactionRequest.ListTransactions) {
+            return GroupReply.OK.withTransactions(ids.all().entrySet().stream()
+                    .map(known -> summary(known.getKey(), known.getValue()))
+                    .toList());
+        }
+        if (request instanceof TransactionRequest.Resolve resolve) {
+            return resolve(resolve);
+        }
+        String id = request.id();
+        TransactionRecord record = ids.get(id);
+        if (request instanceof TransactionRequest.Init init) {
+            return init(init, record);
+        }
+        if (record == null) {
+            return error(ErrorCode.UNKNOWN_TRANSACTIONAL_ID, id, "; it was never used, or was removed to make room");
+        }
+        if (request instanceof TransactionRequest.DescribeTransaction) {
+            return describe(id, record)
+                    .withOffsets(record.partitions().stream()
+                            .map(at ->
+                                    GroupOffset.ofPartition(host.topicName(at.topicId()), at.topicId(), at.partition()))
+                            .toList());
+        }
+        if (request instanceof TransactionRequest.Abort) {
+            return abortOnRequest(id, record);
+        }
+        GroupReply fenced = checkProducer(id, record, request.transaction());
+        if (fenced != null) {
+            return fenced;
+        }
+        if (request instanceof TransactionRequest.Add) {
+            return add(request, record, nowMs);
+        }
+        return request instanceof TransactionRequest.End end ? end(end, record) : verify(request, record);
+    }
+
+    private @Nullable GroupReply init(TransactionRequest.Init init, @Nullable TransactionRecord record) {
+        TransactionRef claimed = init.transaction().withNumber(TransactionRef.ANY);
+        if (record == null) {
+            GroupReply room = remove(ids.surplus());
+            return room.code() == ErrorCode.NONE ? grant(init, newProducer(), host.leaderEpoch()) : room;
+        }
+        // The epoch was raised by an earlier attempt of this request, or by an abort.
+        boolean isRaised = !claimed.isNone() && claimed.equals(record.previous());
+        boolean isLost = isOutdated(record)
+                && claimed.producerId() == record.ref().producerId()
+                && claimed.epoch() > record.ref().epoch();
+        if (!claimed.isNone() && !isRaised && !isLost && !isCurrent(claimed, record)) {
+            return error(ErrorCode.PRODUCER_FENCED, init.id(), "");
+        }
+        if (record.state() == State.ONGOING && !isRaised) {
+            GroupReply aborted = decide(init.id(), record.fenced(claimed));
+            return aborted.code() == ErrorCode.NONE ? null : aborted;
+        }
+        if (record.isEnding()) {
+            return null;
+        }
+        TransactionRef ref = record.ref();
+        if (!record.isOpen() && (ref.epoch() >= EPOCH_MAX || ref.number() >= NUMBER_MAX || isOutdated(record))) {
+            return grant(init, newProducer(), host.leaderEpoch());
+        }
+        return isRaised
+                ? describe(init.id(), record)
+                : grant(
+                        init,
+                        new TransactionRef(ref.producerId(), (short) (ref.epoch() + 1), ref.number()),
+                        record.grantedIn());
+    }
+
+    private GroupReply grant(TransactionRequest.Init init, TransactionRef ref, int grantedIn) {
+        TransactionRef claimed = init.transaction().withNumber(TransactionRef.ANY);
+        TransactionRecord next =
+                new TransactionRecord(ref, State.EMPTY, init.timeoutMs(), -1, claimed, grantedIn, List.of());
+        GroupReply stored = store(init.id(), next);
+        return stored.code() == ErrorCode.NONE ? describe(init.id(), next) : stored;
+    }
+
+    /** The lowest bits name this partition, so that a leader can find the coordinator from a batch. */
+    private TransactionRef newProducer() {
+        long random = Math.floorMod(mix(++lastIdSeed), TransactionTable.PRODUCER_ID_MIN / 2 / GroupsTopic.PARTITIONS);
+        long id = TransactionTable.PRODUCER_ID_MIN
+                + random * GroupsTopic.PARTITIONS
+                + host.partition().partition();
+        return new TransactionRef(id, (short) 0, 0);
+    }
+
+    /** After a loss of records, the partitions may have seen higher numbers than the record has. */
+    private boolean isOutdated(TransactionRecord record) {
+        return record.grantedIn() < host.lossEpoch();
+    }
+
+    private static boolean isCurrent(TransactionRef sender, TransactionRecord record) {
+        return sender.producerId() == record.ref().producerId()
+                && sender.epoch() == record.ref().epoch();
+    }
+
+    private static boolean hasNumber(TransactionRef sender, int number) {
+        return sender.number() == TransactionRef.ANY || sender.number() == number;
+    }
+
+    private @Nullable GroupReply checkProducer(String id, TransactionRecord record, TransactionRef sender) {
+        if (isCurrent(sender, record)) {
+            return null;
+        }
+        if (!sender.isNone() && sender.withNumber(TransactionRef.ANY).equals(record.previous())) {
+            return error(
+                    ErrorCode.TRANSACTION_ABORTED,
+                    id,
+                    ", timeoutMs=" + record.timeoutMs() + "; it has timed out, or an operator has aborted it");
+        }
+        boolean isOlder = sender.producerId() != record.ref().producerId()
+                || sender.epoch() < record.ref().epoch();
+        return error(isOlder ? ErrorCode.PRODUCER_FENCED : ErrorCode.UNKNOWN_TRANSACTIONAL_ID, id, "");
+    }
+
+    private @Nullable GroupReply add(TransactionRequest add, TransactionRecord record, long nowMs) {
+        boolean begins = record.state() != State.ONGOING;
+        if (!hasNumber(add.transaction(), record.ref().number() + (begins ? 1 : 0))) {
+            return wrongState(add.id(), record);
+        }
+        if (record.isEnding()) {
+            return null;
+        }
+        if (isOutdated(record)
+                || (begins
+                        && (record.ref().number() >= NUMBER_MAX || record.ref().epoch() > EPOCH_MAX))) {
+            return error(ErrorCode.UNKNOWN_TRANSACTIONAL_ID, add.id(), "; the producer id must be replaced");
+        }
+        TransactionRecord next = (begins ? record.begun(host.timeMs()) : record).with(partitionsOf(add));
+        GroupReply stored = next.equals(record) ? GroupReply.OK : store(add.id(), next);
+        if (begins && stored.code() == ErrorCode.NONE) {
+            expireAt(add.id(), nowMs + next.timeoutMs());
+        }
+        return stored;
+    }
+
+    private List<PartitionId> partitionsOf(TransactionRequest request) {
+        List<PartitionId> partitions = new ArrayList<>();
+        request.partitions().forEach(at -> partitions.add(new PartitionId(at.topicId(), at.partition())));
+        if (!request.consumerGroup().isEmpty()) {
+            partitions.add(
+                    new PartitionId(host.partition().topicId(), GroupsTopic.partitionOf(request.consumerGroup())));
+        }
+        return partitions;
+    }
+
+    private GroupReply verify(TransactionRequest verify, TransactionRecord record) {
+        return record.state() == State.ONGOING && includes(record, verify)
+                ? describe(verify.id(), record)
+                : wrongState(verify.id(), record);
+    }
+
+    private boolean includes(TransactionRecord record, TransactionRequest request) {
+        List<PartitionId> wanted = partitionsOf(request);
+        return (wanted.size() > 1 ? new HashSet<>(record.partitions()) : record.partitions()).containsAll(wanted);
+    }
+
+    private GroupReply end(TransactionRequest.End end, TransactionRecord record) {
+        if (!hasNumber(end.transaction(), record.ref().number())) {
+            return wrongState(end.id(), record);
+        }
+        if (record.state() == State.ONGOING && !isOutdated(record)) {
+            return decide(end.id(), record.decided(end.commits()));
+        }
+        if (record.state() == State.ONGOING) {
+            return error(ErrorCode.CONCURRENT_TRANSACTIONS, end.id(), "");
+        }
+        boolean isCommitted = record.state() == State.COMMITTING || record.state() == State.COMMITTED;
+        return isCommitted == end.commits() ? GroupReply.OK : wrongState(end.id(), record);
+    }
+
+    private GroupReply resolve(TransactionRequest.Resolve resolve) {
+        String id = ids.openOf(resolve.transaction().producerId());
+        TransactionRecord record = id == null ? null : ids.get(id);
+        if (id == null
+                || record == null
+                || !includes(record, resolve)
+                || (record.state() == State.ONGOING && !isCurrent(resolve.transaction(), record))) {
+            return GroupReply.of(ErrorCode.UNKNOWN_TRANSACTIONAL_ID, "the coordinator has no such transaction");
+        }
+        return resolve.aborts() ? abortOnRequest(id, record) : GroupReply.OK;
+    }
+
+    private GroupReply abortOnRequest(String id, TransactionRecord record) {
+        if (record.state() == State.ONGOING) {
+            return abort(id, record, "an operator has asked for it");
+        }
+        return record.state() == State.ABORTING || record.state() == State.ABORTED
+                ? GroupReply.OK
+                : wrongState(id, record);
+    }
+
+    private GroupReply abort(String id, TransactionRecord record, String reason) {
+        GroupReply reply = decide(id, record.fenced(record.ref().withNumber(TransactionRef.ANY)));
+        if (reply.code() == ErrorCode.NONE) {
+            host.onAborted(id, reason);
+        }
+        return reply;
+    }
+
+    private GroupReply decide(String id, TransactionRecord decided) {
+        GroupReply stored = store(id, decided);
+        if (stored.code() == ErrorCode.NONE) {
+            timeouts.remove(id);
+            writeMarkers(id, decided);
+        }
+        return stored;
+    }
+
+    private void writeMarkers(String id, TransactionRecord record) {
+        host.writeMarkers(new TransactionHost.Decision(
+                id, record.ref(), record.state() == State.COMMITTING, record.partitions()));
+    }
+
+    /** Completes a decided transaction, and continues the request that has waited for that. */
+    public void onMarkersCommitted(String id, long nowMs) {
+        ids.set(id, Objects.requireNonNull(ids.get(id)).completed(), false);
+        unstored.add(id);
+        storeAtMs = Math.min(storeAtMs, nowMs + STORE_DELAY_MS);
+        Waiting next = waiting.remove(id);
+        if (next != null) {
+            handle(next.request, next.reply, nowMs);
+        }
+    }
+
+    private GroupReply store(String id, TransactionRecord record) {
+        if (!ids.hasRoom(id, record)) {
+            return error(
+                    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                    id,
+                    "; " + GroupReply.FULL + ": retry, or raise group.memory.bytes");
+        }
+        GroupLog.Result result = log.append(List.of(record.toEntry(id)));
+        if (result.appended() > 0) {
+            ids.set(id, record, false);
+            unstored.remove(id);
+        }
+        return result.reply();
+    }
+
+    private GroupReply remove(List<String> surplus) {
+        GroupLog.Result result = log.append(surplus.stream()
+                .map(id -> new GroupLog.Entry(TransactionRecord.key(id), null))
+                .toList());
+        for (String id : surplus.subList(0, result.appended())) {
+            ids.set(id, null, false);
+            unstored.remove(id);
+        }
+        return result.reply();
+    }
+
+    private void expireAt(String id, long deadlineMs) {
+        timeouts.put(id, deadlineMs);
+        scanAtMs = Math.min(scanAtMs, deadlineMs);
+    }
+
+    /** Returns a time no later than the next work for {@link #onTime}. */
+    public long deadlineMs() {
+        return Math.min(scanAtMs, storeAtMs);
+    }
+
+    /** Ends the transactions and waits that have timed out, and stores completions. Repeats a write that fails. */
+    public void onTime(long nowMs) {
+        if (nowMs >= scanAtMs) {
+            expire(nowMs);
+        }
+        if (nowMs >= storeAtMs) {
+            List<String> due = List.copyOf(unstored);
+            int stored = log.append(due.stream()
+                            .map(id -> Objects.requireNonNull(ids.get(id)).toEntry(id))
+                            .toList())
+                    .appended();
+            due.subList(0, stored).forEach(unstored::remove);
+            storeAtMs = unstored.isEmpty() ? Long.MAX_VALUE : nowMs + STORE_DELAY_MS;
+        }
+    }
+
+    private void expire(long nowMs) {
+        for (String id : timeouts.keySet().stream()
+                .filter(each -> timeouts.getOrDefault(each, 0L) <= nowMs)
+                .toList()) {
+            TransactionRecord record = Objects.requireNonNull(ids.get(id));
+            timeouts.put(id, nowMs + STORE_DELAY_MS);
+            abort(
+                    id,
+                    record,
+                    isOutdated(record)
+                            ? "its coordinator has lost records"
+                            : "it has timed out: timeoutMs=" + record.timeoutMs());
+        }
+        for (Waiting late : waiting.values().stream()
+                .filter(each -> each.deadlineMs <= nowMs)
+                .toList()) {
+            waiting.remove(late.request.id());
+            late.reply.accept(error(
+                    ErrorCode.CONCURRENT_TRANSACTIONS, late.request.id(), "; one of its partitions is not available"));
+        }
+        long nextMs = Stream.concat(
+                        timeouts.values().stream(), waiting.values().stream().map(Waiting::deadlineMs))
+                .reduce(Long.MAX_VALUE, Math::min);
+        scanAtMs = Math.max(nextMs, nowMs + SCAN_INTERVAL_MS);
+    }
+
+    private static GroupReply describe(String id, TransactionRecord record) {
+        return GroupReply.OK.withTransactions(List.of(summary(id, record)));
+    }
+
+    private static GroupReply.Transaction summary(String id, TransactionRecord record) {
+        return new GroupReply.Transaction(
+                id, record.ref(), record.state().text, record.timeoutMs(), record.startedAtMs());
+    }
+
+    private static GroupReply wrongState(String id, TransactionRecord record) {
+        return error(ErrorCode.INVALID_TRANSACTION_STATE, id, ", state=" + record.state().text);
+    }
+
+    private static GroupReply error(ErrorCode code, String id, String details) {
+        return GroupReply.of(code, code.text() + ": transactionalId=" + id + details);
+    }
+}

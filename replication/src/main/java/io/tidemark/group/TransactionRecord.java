@@ -1,0 +1,133 @@
+package io.tidemark.group;
+
+import io.tidemark.partition.PartitionId;
+import io.tidemark.wire.TransactionRef;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored state of a transactional id, as specified in docs/internals/format.md.
+ *
+ * @param ref the current producer id and epoch, with the number of the last transaction
+ * @param previous the producer that may claim the current epoch, because no other producer has ended its own
+ * @param grantedIn the leader epoch in which the producer id was created
+ * @param partitions those of an open transaction
+ */
+record TransactionRecord(
+        TransactionRef ref,
+        State state,
+        int timeoutMs,
+        long startedAtMs,
+        TransactionRef previous,
+        int grantedIn,
+        List<PartitionId> partitions) {
+    private static final int TYPE = 3;
+
+    /** In the order of their stored numbers. */
+    private static final List<State> STATES =
+            List.of(State.EMPTY, State.ONGOING, State.COMMITTING, State.ABORTING, State.COMMITTED, State.ABORTED);
+
+    /** The texts are Kafka's names. */
+    enum State {
+        EMPTY("Empty"),
+        ONGOING("Ongoing"),
+        COMMITTING("PrepareCommit"),
+        ABORTING("PrepareAbort"),
+        COMMITTED("CompleteCommit"),
+        ABORTED("CompleteAbort");
+
+        final String text;
+
+        State(String text) {
+            this.text = text;
+        }
+    }
+
+    /** Returns whether the transaction is decided, and may still lack markers. */
+    boolean isEnding() {
+        return state == State.COMMITTING || state == State.ABORTING;
+    }
+
+    boolean isOpen() {
+        return state == State.ONGOING || isEnding();
+    }
+
+    TransactionRecord begun(long nowMs) {
+        return new TransactionRecord(
+                ref.withNumber(ref.number() + 1), State.ONGOING, timeoutMs, nowMs, previous, grantedIn, List.of());
+    }
+
+    TransactionRecord with(List<PartitionId> added) {
+        List<PartitionId> all =
+                Stream.concat(partitions.stream(), added.stream()).distinct().toList();
+        return new TransactionRecord(ref, state, timeoutMs, startedAtMs, previous, grantedIn, all);
+    }
+
+    TransactionRecord decided(boolean commits) {
+        State next = commits ? State.COMMITTING : State.ABORTING;
+        return new TransactionRecord(ref, next, timeoutMs, startedAtMs, previous, grantedIn, partitions);
+    }
+
+    /** Aborts in the next epoch, so that the producer cannot continue without noticing. */
+    TransactionRecord fenced(TransactionRef mayReturn) {
+        TransactionRef next = new TransactionRef(ref.producerId(), (short) (ref.epoch() + 1), ref.number());
+        return new TransactionRecord(next, State.ABORTING, timeoutMs, startedAtMs, mayReturn, grantedIn, partitions);
+    }
+
+    TransactionRecord completed() {
+        State next = state == State.COMMITTING ? State.COMMITTED : State.ABORTED;
+        return new TransactionRecord(ref, next, timeoutMs, -1, previous, grantedIn, List.of());
+    }
+
+    static byte[] key(String id) {
+        return new GroupRecords.Output().int32(TYPE).string(id).toArray();
+    }
+
+    /** Returns the transactional id, or null if the record is of another type. */
+    static @Nullable String idOf(GroupLog.Entry entry) {
+        ByteBuffer key = ByteBuffer.wrap(entry.key());
+        return key.getInt() == TYPE ? GroupRecords.string(key) : null;
+    }
+
+    GroupLog.Entry toEntry(String id) {
+        GroupRecords.Output value = new GroupRecords.Output()
+                .int64(ref.producerId())
+                .int32(ref.epoch())
+                .int32(ref.number())
+                .int32(STATES.indexOf(state))
+                .int32(timeoutMs)
+                .int64(startedAtMs)
+                .int64(previous.producerId())
+                .int32(previous.epoch())
+                .int32(grantedIn)
+                .int32(partitions.size());
+        partitions.forEach(partition -> value.int64(partition.topicId().getMostSignificantBits())
+                .int64(partition.topicId().getLeastSignificantBits())
+                .int32(partition.partition()));
+        return new GroupLog.Entry(key(id), value.toArray());
+    }
+
+    /** Throws {@link BufferUnderflowException} if the value is malformed. */
+    static TransactionRecord decode(byte[] value) {
+        ByteBuffer in = ByteBuffer.wrap(value);
+        TransactionRef ref = new TransactionRef(in.getLong(), (short) in.getInt(), in.getInt());
+        int state = in.getInt();
+        if (state < 0 || state >= STATES.size()) {
+            throw new BufferUnderflowException();
+        }
+        int timeoutMs = in.getInt();
+        long startedAtMs = in.getLong();
+        TransactionRef previous = new TransactionRef(in.getLong(), (short) in.getInt(), TransactionRef.ANY);
+        int grantedIn = in.getInt();
+        List<PartitionId> partitions = new ArrayList<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            partitions.add(new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt()));
+        }
+        return new TransactionRecord(ref, STATES.get(state), timeoutMs, startedAtMs, previous, grantedIn, partitions);
+    }
+}

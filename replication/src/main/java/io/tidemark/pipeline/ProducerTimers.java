@@ -1,0 +1,54 @@
+package io.tidemark.pipeline;
+
+import io.tidemark.fetch.PartitionMap;
+import io.tidemark.partition.TransactionTable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Ages the producers of a lane's partitions. Publishes the age of each led partition's oldest open transaction, and
+ * reports those that stay open.
+ */
+final class ProducerTimers {
+    private static final long TRANSACTIONS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
+
+    private final PartitionMap<LanePartition> partitions;
+    private final LaneService service;
+    private final Consumer<LanePartition> check = this::check;
+    private long nowNs;
+    private long transactionsDueNs;
+    private long nextHourNs;
+
+    ProducerTimers(PartitionMap<LanePartition> partitions, LaneService service, long startNs) {
+        this.partitions = partitions;
+        this.service = service;
+        this.transactionsDueNs = startNs;
+        this.nextHourNs = startNs + HOUR_NS;
+    }
+
+    /** Transactions need no deadline of their own, because a lane that leads a partition has a shorter timer. */
+    long deadlineNs() {
+        return nextHourNs;
+    }
+
+    void onTime(long timeNs) {
+        if (timeNs - transactionsDueNs >= 0) {
+            nowNs = timeNs;
+            transactionsDueNs = timeNs + TRANSACTIONS_INTERVAL_NS;
+            partitions.forEach(check);
+        }
+        if (timeNs - nextHourNs >= 0) {
+            nextHourNs += HOUR_NS;
+            partitions.forEach(partition -> partition.handle.producers().onHour());
+        }
+    }
+
+    private void check(LanePartition partition) {
+        TransactionTable table = partition.handle.producers().transactions();
+        long ageNs = partition.leader == null || !table.hasOpen()
+                ? 0
+                : table.checkOpen(nowNs, open -> service.onLongTransaction(partition.id, open));
+        partition.handle.gauge().oldestTransactionNs(ageNs);
+    }
+}

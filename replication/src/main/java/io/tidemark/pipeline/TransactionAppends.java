@@ -1,0 +1,122 @@
+package io.tidemark.pipeline;
+
+import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.TransactionMarker;
+import io.tidemark.partition.TransactionTable;
+import io.tidemark.wire.ErrorCode;
+import java.nio.ByteOrder;
+import java.util.Objects;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides whether a leader appends a transaction's batch or marker (R25). Owned by the append stage. */
+final class TransactionAppends {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionAppends.class);
+    private static final int BASE_OFFSET_INDEX = 0;
+    private static final int LEADER_EPOCH_INDEX = 12;
+
+    private final EpochClock wallClock;
+    private @Nullable BatchBuilder builder;
+
+    TransactionAppends(EpochClock wallClock) {
+        this.wallClock = wallClock;
+    }
+
+    /** Returns whether the batch opens its transaction. Fails the event if the batch must not be appended. */
+    static boolean admit(ReplicationEvent event, LanePartition partition, RecordBatch batch) {
+        long producerId = batch.producerId();
+        if (event.transactionNumber < 1 || !TransactionTable.isTransactional(producerId)) {
+            batch.ensureValid();
+            event.fail(
+                    ErrorCode.INVALID_REQUEST,
+                    "a transactional batch needs a producer with a transactional id: producerId=" + producerId);
+            return false;
+        }
+        TransactionTable.Admission admission = partition
+                .handle
+                .producers()
+                .transactions()
+                .admit(producerId, batch.producerEpoch(), event.transactionNumber);
+        ErrorCode code = codeOf(admission);
+        if (code != ErrorCode.NONE) {
+            batch.ensureValid();
+            event.fail(
+                    code,
+                    "the batch was not stored: partition=" + partition.log.partition() + ", producerId=" + producerId
+                            + ", cause="
+                            + (admission == TransactionTable.Admission.FULL
+                                    ? "too many transactions are open; retry, or raise memory.bytes"
+                                    : code.text()));
+        }
+        return admission == TransactionTable.Admission.OPENS;
+    }
+
+    static ErrorCode codeOf(TransactionTable.Admission admission) {
+        return switch (admission) {
+            case OPENS, CONTINUES -> ErrorCode.NONE;
+            case ENDED -> ErrorCode.INVALID_TRANSACTION_STATE;
+            case FENCED -> ErrorCode.STALE_PRODUCER_EPOCH;
+            case BLOCKED, FULL -> ErrorCode.CONCURRENT_TRANSACTIONS;
+        };
+    }
+
+    /**
+     * Replaces the event's marker with the one to append, and returns its batch. Returns null if none is needed, and
+     * the reply then waits for the log end, which covers the earlier marker.
+     */
+    @Nullable
+    DirectBuffer prepareMarker(ReplicationEvent event, LanePartition partition, int leaderEpoch) {
+        TransactionMarker wanted = Objects.requireNonNull(event.marker);
+        long endOffset = partition.log.logEndOffset();
+        TransactionMarker marker = toAppend(wanted, partition.handle.producers().transactions(), endOffset);
+        event.baseOffset = -1;
+        event.nextOffset = endOffset;
+        if (marker == null) {
+            return null;
+        }
+        if (wanted.firstOffset() >= 0) {
+            LOG.warn(
+                    "Aborting a transaction that its coordinator does not know:"
+                            + " partition={}, producerId={}, firstOffset={}",
+                    partition.log.partition(),
+                    wanted.producerId(),
+                    wanted.firstOffset());
+        }
+        if (builder == null) {
+            builder = new BatchBuilder(TransactionMarker.BATCH_BYTES_MAX);
+        }
+        marker.build(builder, Math.max(0, wallClock.time()));
+        event.marker = marker;
+        // The checksum covers neither field.
+        UnsafeBuffer placed = new UnsafeBuffer(builder.buffer(), 0, builder.length());
+        placed.putLong(BASE_OFFSET_INDEX, endOffset, ByteOrder.BIG_ENDIAN);
+        placed.putInt(LEADER_EPOCH_INDEX, leaderEpoch, ByteOrder.BIG_ENDIAN);
+        return placed;
+    }
+
+    /** A request with a first offset aborts exactly the transaction that starts there, and uses up no number. */
+    private static @Nullable TransactionMarker toAppend(
+            TransactionMarker wanted, TransactionTable table, long endOffset) {
+        TransactionTable.Producer known = table.find(wanted.producerId());
+        long openOffset = known == null ? -1 : known.openOffset();
+        if (wanted.firstOffset() >= 0) {
+            return known == null || openOffset != wanted.firstOffset()
+                    ? null
+                    : new TransactionMarker(known.producerId(), known.epoch(), false, known.endedNumber(), openOffset);
+        }
+        if (!table.needsMarker(wanted.producerId(), wanted.number())) {
+            return null;
+        }
+        return new TransactionMarker(
+                wanted.producerId(),
+                wanted.producerEpoch(),
+                wanted.commits(),
+                wanted.number(),
+                openOffset < 0 ? endOffset : openOffset);
+    }
+}
