@@ -175,7 +175,9 @@ final class AclHandler {
 
     private static ResourcePattern pattern(AccessRule rule) {
         var type = org.apache.kafka.common.resource.ResourceType.valueOf(
-                rule.type().name());
+                rule.type() == ResourceType.TRANSACTION
+                        ? "TRANSACTIONAL_ID"
+                        : rule.type().name());
         if (rule.name().isEmpty()) {
             // In Kafka, the prefix * matches nothing, and the literal * everything.
             return new ResourcePattern(

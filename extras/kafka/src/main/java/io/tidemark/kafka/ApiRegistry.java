@@ -3,6 +3,8 @@ package io.tidemark.kafka;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
@@ -21,7 +23,10 @@ import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -32,6 +37,7 @@ import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -41,6 +47,8 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +63,12 @@ final class ApiRegistry {
 
     private final Map<Short, Served<?>> byKey = new TreeMap<>();
 
+    private final ProduceHandler produce;
+
     ApiRegistry(BrokerView broker) {
+        GroupRouter router = new GroupRouter(broker);
+        TransactionRouter transactions = new TransactionRouter(broker, router);
+        produce = new ProduceHandler(broker, transactions);
         // Connections and the cluster.
         add(Api.API_VERSIONS, 0, 4, ApiVersionsRequestData::new, (request, call) -> call.reply(versions()));
         add(
@@ -74,7 +87,7 @@ final class ApiRegistry {
         add(Api.DESCRIBE_CLUSTER, 0, 1, DescribeClusterRequestData::new, new DescribeClusterHandler(broker));
 
         // Records. librdkafka stops compressing unless Produce is advertised from version 0.
-        add(Api.PRODUCE, 0, 9, ProduceRequestData::new, new ProduceHandler(broker));
+        add(Api.PRODUCE, 0, 9, ProduceRequestData::new, produce);
         add(Api.FETCH, 4, 17, FetchRequestData::new, new FetchHandler(broker));
         add(Api.LIST_OFFSETS, 1, 11, ListOffsetsRequestData::new, new ListOffsetsHandler(broker));
         add(
@@ -83,18 +96,37 @@ final class ApiRegistry {
                 4,
                 OffsetForLeaderEpochRequestData::new,
                 new OffsetForLeaderEpochHandler(broker));
-        add(Api.INIT_PRODUCER_ID, 0, 4, InitProducerIdRequestData::new, new InitProducerIdHandler(broker));
+        add(
+                Api.INIT_PRODUCER_ID,
+                0,
+                4,
+                InitProducerIdRequestData::new,
+                new InitProducerIdHandler(broker, transactions));
         add(Api.DELETE_RECORDS, 0, 2, DeleteRecordsRequestData::new, new DeleteRecordsHandler(broker));
 
-        addGroups(broker);
+        addGroups(broker, router, transactions);
+        addTransactions(broker, router, transactions);
 
         addAdministration(broker);
     }
 
-    private void addGroups(BrokerView broker) {
-        GroupRouter router = new GroupRouter(broker);
+    /** Later versions belong to a protocol with one epoch per transaction, or are for Kafka's brokers. */
+    private void addTransactions(BrokerView broker, GroupRouter router, TransactionRouter transactions) {
+        TransactionHandler handler = new TransactionHandler(broker, transactions);
+        TransactionAdminHandler admin = new TransactionAdminHandler(broker, router);
+        ProducersHandler producers = new ProducersHandler(broker, transactions);
+        add(Api.ADD_PARTITIONS_TO_TXN, 0, 3, AddPartitionsToTxnRequestData::new, handler::addPartitions);
+        add(Api.ADD_OFFSETS_TO_TXN, 0, 3, AddOffsetsToTxnRequestData::new, handler::addOffsets);
+        add(Api.END_TXN, 0, 3, EndTxnRequestData::new, handler::end);
+        add(Api.LIST_TRANSACTIONS, 0, 1, ListTransactionsRequestData::new, admin::list);
+        add(Api.DESCRIBE_TRANSACTIONS, 0, 0, DescribeTransactionsRequestData::new, admin::describe);
+        add(Api.DESCRIBE_PRODUCERS, 0, 0, DescribeProducersRequestData::new, producers::describe);
+        add(Api.WRITE_TXN_MARKERS, 1, 1, WriteTxnMarkersRequestData::new, producers::abort);
+    }
+
+    private void addGroups(BrokerView broker, GroupRouter router, TransactionRouter transactions) {
         MembershipHandler members = new MembershipHandler(router);
-        OffsetChangeHandler offsets = new OffsetChangeHandler(broker, router);
+        OffsetChangeHandler offsets = new OffsetChangeHandler(broker, router, transactions);
         GroupAdminHandler groups = new GroupAdminHandler(router);
         add(Api.FIND_COORDINATOR, 0, 6, FindCoordinatorRequestData::new, new FindCoordinatorHandler(broker, router));
         add(Api.JOIN_GROUP, 0, 9, JoinGroupRequestData::new, members::join);
@@ -102,6 +134,7 @@ final class ApiRegistry {
         add(Api.HEARTBEAT, 0, 4, HeartbeatRequestData::new, members::heartbeat);
         add(Api.LEAVE_GROUP, 0, 5, LeaveGroupRequestData::new, members::leave);
         add(Api.OFFSET_COMMIT, 2, 9, OffsetCommitRequestData::new, offsets::commit);
+        add(Api.TXN_OFFSET_COMMIT, 0, 3, TxnOffsetCommitRequestData::new, offsets::commitInTransaction);
         add(Api.OFFSET_DELETE, 0, 0, OffsetDeleteRequestData::new, offsets::delete);
         add(Api.OFFSET_FETCH, 1, 9, OffsetFetchRequestData::new, new OffsetFetchHandler(broker, router));
         add(Api.LIST_GROUPS, 0, 5, ListGroupsRequestData::new, groups::list);
@@ -142,6 +175,10 @@ final class ApiRegistry {
     @Nullable
     Served<?> find(short key) {
         return byKey.get(key);
+    }
+
+    ProduceHandler produce() {
+        return produce;
     }
 
     ApiVersionsResponseData versions() {

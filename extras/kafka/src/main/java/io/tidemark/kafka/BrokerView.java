@@ -51,6 +51,10 @@ final class BrokerView {
         return context.clock().nanoTime();
     }
 
+    long timeMs() {
+        return context.wallClock().time();
+    }
+
     /** Shared by all handlers: send each request before encoding the next. */
     MessageWriter writer() {
         return writer;

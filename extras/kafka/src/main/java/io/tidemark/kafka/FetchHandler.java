@@ -15,8 +15,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * Serves every Fetch as a consumer's, whatever its replica id: it needs READ and ends at the high watermark. Session id
- * 0 in the reply declines fetch sessions.
+ * Serves every Fetch as a consumer's, whatever its replica id: it needs READ and ends at the high watermark, or at the
+ * last stable offset.
  *
  * <p>A follower serves only consumers in its own rack, whatever its replica selector, because a leader with other
  * settings may have sent them. A leader with a selector sends those of other racks to {@link ReadReplicas}.
@@ -45,11 +45,13 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
     @Override
     public void handle(FetchRequestData request, KafkaCall call) {
         FetchResponseData response = new FetchResponseData();
-        if (request.sessionEpoch() > 0) {
-            call.reply(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
+        FetchState state = FetchState.of(broker, call.session());
+        boolean hasIds = call.version() >= FIRST_WITH_TOPIC_IDS;
+        Errors invalid = state.session().expand(request, hasIds, call.replyMemory());
+        if (invalid != Errors.NONE) {
+            call.reply(response.setErrorCode(invalid.code()));
             return;
         }
-        FetchState state = FetchState.of(broker, call.session());
         long count = 0;
         for (FetchTopic wanted : request.topics()) {
             count += wanted.partitions().size();
@@ -61,7 +63,7 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
         ReplyMemory.Account memory = call.replyMemory();
         if (state.defers(memory.wouldOverflow(bytes))) {
             memory.countRejection();
-            call.reply(response.setThrottleTimeMs(THROTTLE_MS));
+            call.reply(state.session().trim(response.setThrottleTimeMs(THROTTLE_MS)));
             return;
         }
         call.retain(count * PARTITION_BYTES);
@@ -69,7 +71,7 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
         String rack = request.rackId();
         boolean isInRack = !rack.isEmpty() && rack.equals(broker.config().rack());
         state.requests().allowFollower(isInRack);
-        boolean hasIds = call.version() >= FIRST_WITH_TOPIC_IDS;
+        state.requests().readCommitted(request.isolationLevel() == 1);
         boolean hasError = false;
         for (FetchTopic wanted : request.topics()) {
             RequestedTopic topic = hasIds

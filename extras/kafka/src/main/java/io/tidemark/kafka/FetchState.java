@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that a connection keeps between Fetch requests.
  *
- * <p>A watch is a native read without records, parked at a partition's high watermark. It cannot be cancelled, so it
+ * <p>A watch is a native read without records, parked where a partition's reads end. It cannot be cancelled, so it
  * outlives its Fetch, and a partition has at most one. While it is parked, later Fetches need not read that partition.
  * A load is a native read without records that ends once they are in memory. It outlives its Fetch in the same way.
  */
@@ -27,13 +27,19 @@ final class FetchState implements ClientSession.State {
     private static final int WATCH_MS = 10_000;
 
     /** A partition's state at the time of a read. */
-    record Offsets(int leaderEpoch, long logStart, long highWatermark) {}
+    record Offsets(int leaderEpoch, long logStart, long highWatermark, long lastStable, boolean readsCommitted) {
+        /** Returns where the consumer's reads end. */
+        long end() {
+            return readsCommitted ? lastStable : highWatermark;
+        }
+    }
 
     private final PartitionRequests requests;
     private final ReadReplicas replicas;
     private final Map<PartitionId, Offsets> watches = new HashMap<>();
     private final Set<PartitionId> loading = new HashSet<>();
     private final Set<PartitionId> loaded = new LinkedHashSet<>();
+    private final FetchSession fetchSession = new FetchSession();
     private @Nullable PendingFetch current;
     private @Nullable PartitionId firstSkipped;
     private boolean wasDeferred;
@@ -45,6 +51,10 @@ final class FetchState implements ClientSession.State {
 
     static FetchState of(BrokerView broker, ClientSession session) {
         return session.state(FetchState.class, () -> new FetchState(broker, session));
+    }
+
+    FetchSession session() {
+        return fetchSession;
     }
 
     ReadReplicas replicas() {
@@ -83,23 +93,23 @@ final class FetchState implements ClientSession.State {
     /** Returns null unless the partition has a watch. */
     @Nullable
     Offsets watched(PartitionId id) {
-        return watches.get(id);
+        Offsets watched = watches.get(id);
+        return watched != null && watched.readsCommitted == requests.readsCommitted() ? watched : null;
     }
 
     /** Returns false if there are too many watches. An existing watch for an older state is about to end. */
     boolean watch(PartitionId id, Offsets offsets) {
-        if (watches.size() >= WATCHES_MAX) {
-            return watches.containsKey(id);
+        if (watches.size() >= WATCHES_MAX || watches.containsKey(id)) {
+            return watched(id) != null;
         }
-        if (watches.putIfAbsent(id, offsets) == null) {
-            Position end = new Position(offsets.highWatermark(), offsets.leaderEpoch(), PartitionRequests.UNSET);
-            requests.consume(id, end, Schema.NO_RECORDS, WATCH_MS, (reply, frame) -> {
-                watches.remove(id);
-                if (current != null) {
-                    current.onWatchEnded(id, reply.code() != ErrorCode.NONE.code());
-                }
-            });
-        }
+        watches.put(id, offsets);
+        Position end = new Position(offsets.end(), offsets.leaderEpoch(), PartitionRequests.UNSET);
+        requests.consume(id, end, Schema.NO_RECORDS, WATCH_MS, (reply, frame) -> {
+            watches.remove(id);
+            if (current != null) {
+                current.onWatchEnded(id, reply.code() != ErrorCode.NONE.code());
+            }
+        });
         return true;
     }
 
@@ -129,6 +139,7 @@ final class FetchState implements ClientSession.State {
 
     @Override
     public void close() {
+        fetchSession.close();
         if (current != null) {
             current.releaseReads();
             current = null;

@@ -4,11 +4,14 @@ import io.tidemark.kafka.FetchState.Offsets;
 import io.tidemark.kafka.PartitionRequests.Position;
 import io.tidemark.log.LogSlice;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.wire.AbortedRange;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
+import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +21,9 @@ final class FetchedPartition {
     private static final int STORAGE_ERROR_SINCE = 6;
     private static final int LEADER_EPOCH_SINCE = 9;
 
+    private static final int ABORTED_BYTES = 64;
+
+    private final KafkaCall call;
     private final PartitionId id;
     private final int maxBytes;
     private final PartitionData result;
@@ -28,9 +34,12 @@ final class FetchedPartition {
     private @Nullable Offsets offsets;
     private boolean isReading;
     private boolean skipsIfCold;
+    private boolean readsCommitted;
+    private List<AbortedRange> abortedInRead = List.of();
     private int preferredReplica = ReadReplicas.NONE;
 
     FetchedPartition(PartitionId id, FetchPartition request, PartitionData result, KafkaCall call) {
+        this.call = call;
         this.id = id;
         this.maxBytes = Math.max(0, request.partitionMaxBytes());
         this.version = call.version();
@@ -68,14 +77,14 @@ final class FetchedPartition {
     }
 
     boolean hasMoreRecords() {
-        return offsets != null && position.offset() < offsets.highWatermark();
+        return offsets != null && position.offset() < offsets.end();
     }
 
     /** Takes the reply from a watch, and returns false unless a read would give the same. */
     boolean replyFrom(@Nullable Offsets watched) {
         if (watched == null
                 || preferredReplica != ReadReplicas.NONE
-                || position.offset() != watched.highWatermark()
+                || position.offset() != watched.end()
                 || !matches(position.leaderEpoch(), watched)
                 || !matches(position.lastFetchedEpoch(), watched)) {
             return false;
@@ -101,6 +110,7 @@ final class FetchedPartition {
     void read(FetchState state, int room, Runnable onRead) {
         int limit = preferredReplica == ReadReplicas.NONE ? room : Schema.NO_RECORDS;
         isReading = true;
+        readsCommitted = state.requests().readsCommitted();
         skipsIfCold = limit != Schema.NO_RECORDS && !state.takeLoaded(id);
         int wait = skipsIfCold ? Schema.SKIP_IF_COLD : Schema.LOAD_IF_COLD;
         state.requests().consume(id, position, limit, wait, (reply, frame) -> {
@@ -112,12 +122,18 @@ final class FetchedPartition {
 
     private void onReply(ConsumeReplyDecoder reply, @Nullable LogSlice lease) {
         ErrorCode code = ErrorCode.of(reply.code());
-        setOffsets(new Offsets(reply.leaderEpoch(), reply.logStartOffset(), reply.highWatermark()));
+        setOffsets(new Offsets(
+                reply.leaderEpoch(),
+                reply.logStartOffset(),
+                reply.highWatermark(),
+                reply.lastStableOffset(),
+                readsCommitted));
         if (code == ErrorCode.NONE && reply.highWatermark() >= 0) {
             if (preferredReplica != ReadReplicas.NONE) {
                 result.setPreferredReadReplica(preferredReplica);
                 offsets = null;
             } else if (lease != null) {
+                abortedInRead = AbortedRange.decode(reply);
                 lease.transferTo(read);
             }
             return;
@@ -145,11 +161,10 @@ final class FetchedPartition {
         };
     }
 
-    /** Without transactions, the last stable offset is the high watermark. */
     private void setOffsets(Offsets latest) {
         offsets = latest;
         result.setHighWatermark(latest.highWatermark())
-                .setLastStableOffset(latest.highWatermark())
+                .setLastStableOffset(latest.lastStable())
                 .setLogStartOffset(latest.logStart());
     }
 
@@ -158,6 +173,18 @@ final class FetchedPartition {
         position =
                 new Position(read.nextOffset(), Objects.requireNonNull(offsets).leaderEpoch(), PartitionRequests.UNSET);
         records.add(read);
+        for (AbortedRange range : abortedInRead) {
+            result.abortedTransactions()
+                    .add(new AbortedTransaction()
+                            .setProducerId(range.producerId())
+                            .setFirstOffset(range.firstOffset()));
+        }
+        call.retain((long) ABORTED_BYTES * abortedInRead.size());
+    }
+
+    /** No read may follow such a one, because a client would apply the entry of one transaction to a later one. */
+    boolean hasAborted() {
+        return !result.abortedTransactions().isEmpty();
     }
 
     void releaseRead() {

@@ -8,6 +8,7 @@ import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupsTopic;
+import io.tidemark.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,17 +43,15 @@ final class FindCoordinatorHandler implements ApiHandler<FindCoordinatorRequestD
     @Override
     public void handle(FindCoordinatorRequestData request, KafkaCall call) {
         Lookup lookup = new Lookup(
-                call.version() < FIRST_WITH_SEVERAL_KEYS ? List.of(request.key()) : request.coordinatorKeys(), call);
-        if (request.keyType() == GROUP_KEY) {
+                call.version() < FIRST_WITH_SEVERAL_KEYS ? List.of(request.key()) : request.coordinatorKeys(),
+                request.keyType() == TRANSACTION_KEY,
+                call);
+        if (request.keyType() == GROUP_KEY || request.keyType() == TRANSACTION_KEY) {
             lookup.start();
-        } else if (request.keyType() == TRANSACTION_KEY) {
-            // With this code, both Java and librdkafka fail at once and show the message.
-            lookup.reject(
-                    Errors.CLUSTER_AUTHORIZATION_FAILED,
-                    "Tidemark does not support transactions; remove transactional.id");
         } else {
             lookup.reject(
-                    Errors.INVALID_REQUEST, "only consumer groups have a coordinator: keyType=" + request.keyType());
+                    Errors.INVALID_REQUEST,
+                    "only consumer groups and transactions have a coordinator: keyType=" + request.keyType());
         }
     }
 
@@ -60,9 +59,11 @@ final class FindCoordinatorHandler implements ApiHandler<FindCoordinatorRequestD
     private final class Lookup {
         private final Map<String, Coordinator> results = new LinkedHashMap<>();
         private final KafkaCall call;
+        private final boolean isTransactional;
         private int messages;
 
-        Lookup(List<String> keys, KafkaCall call) {
+        Lookup(List<String> keys, boolean isTransactional, KafkaCall call) {
+            this.isTransactional = isTransactional;
             this.call = call;
             keys.forEach(key -> results.computeIfAbsent(key, missing -> new Coordinator().setKey(key)));
             call.retain((long) RESULT_BYTES * results.size());
@@ -97,13 +98,18 @@ final class FindCoordinatorHandler implements ApiHandler<FindCoordinatorRequestD
             List<Coordinator> unknown = new ArrayList<>();
             ItemSteps.<Coordinator, Coordinator>run(
                     wanted,
-                    (result, done) -> router.send(call, new GroupRequest.Find(result.key()), reply -> {
-                        if (reply.code() == ErrorCode.NOT_COORDINATOR) {
-                            unknown.add(result);
-                        }
-                        complete(result, reply);
-                        done.accept(result);
-                    }),
+                    (result, done) -> router.send(
+                            call,
+                            isTransactional
+                                    ? new TransactionRequest.FindTransaction(result.key())
+                                    : new GroupRequest.Find(result.key()),
+                            reply -> {
+                                if (reply.code() == ErrorCode.NOT_COORDINATOR) {
+                                    unknown.add(result);
+                                }
+                                complete(result, reply);
+                                done.accept(result);
+                            }),
                     all -> onDone.accept(unknown));
         }
 
@@ -124,11 +130,16 @@ final class FindCoordinatorHandler implements ApiHandler<FindCoordinatorRequestD
 
         private void complete(Coordinator result, GroupReply reply) {
             if (reply.code() != ErrorCode.NONE) {
-                boolean isDenied = reply.code() == ErrorCode.AUTHORIZATION_FAILED;
-                fail(
-                        result,
-                        isDenied ? Errors.GROUP_AUTHORIZATION_FAILED : Errors.COORDINATOR_NOT_AVAILABLE,
-                        reply.message());
+                Errors error = switch (reply.code()) {
+                    case AUTHORIZATION_FAILED ->
+                        isTransactional
+                                ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+                                : Errors.GROUP_AUTHORIZATION_FAILED;
+                    // With this code, both Java and librdkafka fail at once and show the message.
+                    case UNSUPPORTED_VERSION -> Errors.CLUSTER_AUTHORIZATION_FAILED;
+                    default -> Errors.COORDINATOR_NOT_AVAILABLE;
+                };
+                fail(result, error, reply.message());
                 return;
             }
             int id = reply.coordinator().brokerId();

@@ -4,13 +4,15 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /** A reply that is sent once the handler and every partition that it added are done. */
 final class GatheredReply {
-    private final KafkaCall call;
-    private final ApiMessage response;
+    private final Runnable reply;
     private int remaining = 1;
 
     GatheredReply(KafkaCall call, ApiMessage response) {
-        this.call = call;
-        this.response = response;
+        this(() -> call.reply(response));
+    }
+
+    GatheredReply(Runnable reply) {
+        this.reply = reply;
     }
 
     void add() {
@@ -19,7 +21,7 @@ final class GatheredReply {
 
     void done() {
         if (--remaining == 0) {
-            call.reply(response);
+            reply.run();
         }
     }
 }

@@ -2,7 +2,10 @@ package io.tidemark.kafka;
 
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
+import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.GroupCodec;
@@ -40,12 +43,11 @@ final class GroupRouter {
         int lane = groupsTopic(broker.image())
                 .map(topic -> broker.laneOf(topic.topicId(), request.groupsPartition()))
                 .orElse(0);
-        call.session()
-                .send(
-                        lane,
-                        broker.writer(),
-                        frame -> onReply.accept(GroupCodec.decode(broker.reader()
-                                .groupReply(frame.buffer(), frame.headerIndex(), frame.headerLength()))));
+        call.session().send(lane, broker.writer(), frame -> onReply.accept(decode(frame)));
+    }
+
+    GroupReply decode(Frame frame) {
+        return GroupCodec.decode(broker.reader().groupReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
     }
 
     /** Returns false if the request does not fit in a native message. */
@@ -68,10 +70,17 @@ final class GroupRouter {
     }
 
     static int leader(ClusterImage image, int partition) {
+        return state(image, partition).map(state -> state.leader().broker()).orElse(-1);
+    }
+
+    static int leaderEpoch(ClusterImage image, int partition) {
+        return state(image, partition).map(PartitionState::leaderEpoch).orElse(0);
+    }
+
+    private static Optional<PartitionState> state(ClusterImage image, int partition) {
         return groupsTopic(image)
                 .flatMap(topic -> image.partition(new PartitionId(topic.topicId(), partition)))
-                .map(known -> known.state().leader().broker())
-                .orElse(-1);
+                .map(VersionedState::state);
     }
 
     static Optional<TopicState> groupsTopic(ClusterImage image) {

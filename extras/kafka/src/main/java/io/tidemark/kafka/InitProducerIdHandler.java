@@ -1,23 +1,41 @@
 package io.tidemark.kafka;
 
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.TransactionRef;
+import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.sbe.InitProducerIdReplyDecoder;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Gives an idempotent producer a new id, even if it names its previous one, as Kafka does. */
+/** Serves InitProducerId. As in Kafka, a producer without a transactional id gets a new id even if it names one. */
 final class InitProducerIdHandler implements ApiHandler<InitProducerIdRequestData> {
-    private final BrokerView broker;
+    private static final int FENCED_SINCE = 4;
 
-    InitProducerIdHandler(BrokerView broker) {
+    private final BrokerView broker;
+    private final TransactionRouter transactions;
+
+    InitProducerIdHandler(BrokerView broker, TransactionRouter transactions) {
+        this.transactions = transactions;
         this.broker = broker;
     }
 
     @Override
     public void handle(InitProducerIdRequestData request, KafkaCall call) {
         if (request.transactionalId() != null) {
-            call.reply(failure(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+            TransactionRef previous = TransactionRouter.producer(request.producerId(), request.producerEpoch());
+            transactions.init(
+                    call,
+                    new TransactionRequest.Init(request.transactionalId(), previous, request.transactionTimeoutMs()),
+                    reply -> call.reply(
+                            reply.code() == ErrorCode.NONE
+                                    ? new InitProducerIdResponseData()
+                                            .setProducerId(
+                                                    reply.transaction().ref().producerId())
+                                            .setProducerEpoch(
+                                                    reply.transaction().ref().epoch())
+                                    : failure(
+                                            KafkaErrors.ofTransaction(reply.code(), call.version() >= FENCED_SINCE))));
             return;
         }
         broker.writer().initProducerIdRequest().previousProducerId(-1).previousEpoch((short) -1);

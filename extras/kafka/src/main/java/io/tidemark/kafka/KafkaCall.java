@@ -45,6 +45,10 @@ final class KafkaCall {
         return connection.session();
     }
 
+    ConnectionAge age() {
+        return connection.age();
+    }
+
     SaslLogin login() {
         return connection.login();
     }

@@ -42,12 +42,18 @@ final class KafkaConnection implements ConnectionHandler {
     private final RawConnection socket;
     private final SaslLogin login;
     private final ConnectionMemory memory;
+    private final ConnectionAge age;
     private final ArrayDeque<KafkaCall> calls = new ArrayDeque<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final Set<Timers.Timer> recheck = new HashSet<>();
     private final Set<Timers.Timer> drainTimeout = new HashSet<>();
     private @Nullable ClientSession session;
     private @Nullable ByteBuffer waiting;
+    private @Nullable LargeProduce large;
+
+    /** Whether the request that was received last has further parts. */
+    private boolean hasPartsLeft;
+
     private long callBytes;
     private long chargedBytes;
     private long recheckMs = 1;
@@ -55,11 +61,16 @@ final class KafkaConnection implements ConnectionHandler {
     private boolean isDraining;
     private boolean isReleased;
 
-    KafkaConnection(KafkaListener listener, RawConnection socket) {
+    KafkaConnection(KafkaListener listener, RawConnection socket, ConnectionAge age) {
+        this.age = age;
         this.listener = listener;
         this.socket = socket;
         this.login = new SaslLogin(listener.context().security(), socket, this);
         this.memory = new ConnectionMemory(listener.context().limits().clientMemory());
+    }
+
+    ConnectionAge age() {
+        return age;
     }
 
     SaslLogin login() {
@@ -93,11 +104,17 @@ final class KafkaConnection implements ConnectionHandler {
             ByteBuffer request = RequestReader.bytesOf(frame);
             memory.keep(socket.takeReservation());
             recheckMs = 1;
+            if (!socket.isOpen() && !listener.isReplaced()) {
+                dispatchAfterClose(takeWaiting());
+            }
+            hasPartsLeft = frame.bytesToFollow() > 0;
+            if (hasPartsLeft && large == null) {
+                large = new LargeProduce(listener.apis().produce(), header -> newCall(Api.PRODUCE, header, 0));
+            }
             if (listener.isReplaced()) {
                 // Even a reply to ApiVersions would reset a Java client's backoff, and it would never ask elsewhere.
                 close();
             } else if (!socket.isOpen()) {
-                dispatchAfterClose(takeWaiting());
                 dispatchAfterClose(request);
             } else if (mayDispatch(request)) {
                 dispatch(request);
@@ -109,6 +126,7 @@ final class KafkaConnection implements ConnectionHandler {
             } else {
                 waiting = ByteBuffer.allocate(request.remaining()).put(request).flip();
             }
+            frame.nextPartBytes(large == null || waiting != null ? 0 : large.nextPartBytes());
             applyBackPressure();
             schedule();
         } catch (RuntimeException | Error e) {
@@ -116,8 +134,8 @@ final class KafkaConnection implements ConnectionHandler {
         }
     }
 
-    private static boolean isProduce(ByteBuffer request) {
-        return request.remaining() >= Short.BYTES && request.getShort(0) == Api.PRODUCE.key();
+    private boolean isProduce(ByteBuffer request) {
+        return large != null || (request.remaining() >= Short.BYTES && request.getShort(0) == Api.PRODUCE.key());
     }
 
     private boolean mayDispatch(ByteBuffer request) {
@@ -141,6 +159,10 @@ final class KafkaConnection implements ConnectionHandler {
     }
 
     private void dispatch(ByteBuffer request) {
+        if (large != null) {
+            dispatchPart(large, request);
+            return;
+        }
         RequestReader reader = listener.newReader(request);
         if (login.expectsBareToken()) {
             login.onBareToken(
@@ -162,6 +184,15 @@ final class KafkaConnection implements ConnectionHandler {
         } else {
             rejectUnsupported(key, version);
         }
+    }
+
+    private void dispatchPart(LargeProduce request, ByteBuffer part) {
+        if (!login.permits(Api.PRODUCE) || login.expectsBareToken()) {
+            reject(ConnectionProblem.NOT_AUTHENTICATED, "");
+            return;
+        }
+        large = hasPartsLeft ? request : null;
+        request.onPart(part, !hasPartsLeft);
     }
 
     private <R extends ApiMessage> void dispatch(ApiRegistry.Served<R> served, short version, RequestReader reader) {
@@ -193,6 +224,7 @@ final class KafkaConnection implements ConnectionHandler {
     private void charge() {
         long bytes = callBytes
                 + (waiting == null ? 0 : waiting.capacity())
+                + (large == null ? 0 : large.heapBytes())
                 + (session == null ? 0 : (long) session.callbacks() * CALLBACK_BYTES);
         replyMemory().add(bytes - chargedBytes);
         chargedBytes = bytes;
@@ -309,6 +341,7 @@ final class KafkaConnection implements ConnectionHandler {
     public void onEvicted() {
         isClosing = true;
         waiting = null;
+        large = null;
         releaseCalls();
         if (session != null) {
             session.closeStates();

@@ -26,6 +26,13 @@ final class KafkaErrors {
         };
     }
 
+    /** For requests to a transaction's coordinator. Older versions of them do not have PRODUCER_FENCED. */
+    static Errors ofTransaction(ErrorCode code, boolean knowsFenced) {
+        Errors error =
+                code == ErrorCode.AUTHORIZATION_FAILED ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED : ofGroup(code);
+        return error == Errors.PRODUCER_FENCED && !knowsFenced ? Errors.INVALID_PRODUCER_EPOCH : error;
+    }
+
     /** For requests to the controller. */
     static Errors ofAdmin(ErrorCode code) {
         return switch (code) {
@@ -74,6 +81,11 @@ final class KafkaErrors {
             case NON_EMPTY_GROUP -> Errors.NON_EMPTY_GROUP;
             case OFFSET_METADATA_TOO_LARGE -> Errors.OFFSET_METADATA_TOO_LARGE;
             case GROUP_MAX_SIZE_REACHED -> Errors.GROUP_MAX_SIZE_REACHED;
+            case PRODUCER_FENCED, TRANSACTION_ABORTED -> Errors.PRODUCER_FENCED;
+            case INVALID_TRANSACTION_STATE -> Errors.INVALID_TXN_STATE;
+            case CONCURRENT_TRANSACTIONS -> Errors.CONCURRENT_TRANSACTIONS;
+            case UNKNOWN_TRANSACTIONAL_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
+            case INVALID_TRANSACTION_TIMEOUT -> Errors.INVALID_TRANSACTION_TIMEOUT;
             case AUTHORIZATION_FAILED -> Errors.TOPIC_AUTHORIZATION_FAILED;
             default -> Errors.UNKNOWN_SERVER_ERROR;
         };

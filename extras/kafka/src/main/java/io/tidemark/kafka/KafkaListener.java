@@ -47,6 +47,7 @@ final class KafkaListener implements ProtocolListener {
     private @Nullable BrokerView broker;
     private @Nullable ApiRegistry apis;
     private @Nullable ReplacementDetector replacement;
+    private long acceptedCount;
     private boolean isServing;
     private boolean hasParked;
     private boolean mustCloseAll;
@@ -95,7 +96,8 @@ final class KafkaListener implements ProtocolListener {
     }
 
     private KafkaConnection accept(RawConnection socket) {
-        KafkaConnection connection = new KafkaConnection(this, socket);
+        KafkaConnection connection = new KafkaConnection(
+                this, socket, ConnectionAge.of(++acceptedCount, context.image().get()));
         connections.add(connection);
         return connection;
     }

@@ -23,13 +23,14 @@ final class KafkaOperations {
     /** Returns the operations that a right allows, without those that it includes through DESCRIBE. */
     static List<AclOperation> of(Right right, ResourceType type) {
         return switch (right) {
-            case DESCRIBE -> List.of(DESCRIBE, DESCRIBE_CONFIGS);
-            case READ -> type == ResourceType.CLUSTER ? List.of() : List.of(READ);
-            case WRITE -> type == ResourceType.TOPIC ? List.of(WRITE) : List.of();
+            case DESCRIBE -> type == ResourceType.TRANSACTION ? List.of(DESCRIBE) : List.of(DESCRIBE, DESCRIBE_CONFIGS);
+            case READ -> type == ResourceType.TOPIC || type == ResourceType.GROUP ? List.of(READ) : List.of();
+            case WRITE -> type == ResourceType.TOPIC || type == ResourceType.TRANSACTION ? List.of(WRITE) : List.of();
             case ADMIN ->
                 switch (type) {
                     case TOPIC -> List.of(CREATE, DELETE, ALTER, ALTER_CONFIGS);
                     case GROUP -> List.of(DELETE, ALTER_CONFIGS);
+                    case TRANSACTION -> List.of();
                     case CLUSTER -> List.of(ALTER, ALTER_CONFIGS);
                 };
         };

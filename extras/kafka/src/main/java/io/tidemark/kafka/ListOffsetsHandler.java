@@ -47,6 +47,7 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
         GatheredReply gathered = new GatheredReply(call, response);
         PartitionRequests requests = new PartitionRequests(broker, call.session());
         Set<PartitionId> seen = new HashSet<>();
+        boolean readsCommitted = request.isolationLevel() == 1;
         for (ListOffsetsTopic wanted : request.topics()) {
             RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.DESCRIBE, wanted.name());
             ListOffsetsTopicResponse results = new ListOffsetsTopicResponse().setName(wanted.name());
@@ -65,9 +66,9 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
                 } else {
                     gathered.add();
                     requests.offsets(id, partition.currentLeaderEpoch(), findTimestamp(timestamp), UNSET, reply -> {
-                        fill(result, timestamp, reply, call.version());
+                        fill(result, timestamp, reply, call.version(), readsCommitted);
                         if (reply.code() == ErrorCode.NOT_LEADER.code()) {
-                            askLeader(id, partition, result, call, gathered);
+                            askLeader(id, partition, result, call, gathered, readsCommitted);
                         }
                         gathered.done();
                     });
@@ -93,7 +94,8 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
             ListOffsetsPartition wanted,
             ListOffsetsPartitionResponse result,
             KafkaCall call,
-            GatheredReply gathered) {
+            GatheredReply gathered,
+            boolean readsCommitted) {
         ClusterImage image = broker.image();
         BrokerRegistration leader = image.partition(id)
                 .map(known -> image.brokers().get(known.state().leader().broker()))
@@ -115,14 +117,24 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
                         frame -> {
                             OffsetsReplyDecoder reply = broker.reader()
                                     .offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-                            fill(result.setErrorCode(Errors.NONE.code()), wanted.timestamp(), reply, call.version());
+                            fill(
+                                    result.setErrorCode(Errors.NONE.code()),
+                                    wanted.timestamp(),
+                                    reply,
+                                    call.version(),
+                                    readsCommitted);
                             gathered.done();
                         },
                         gathered::done);
     }
 
     private static void fill(
-            ListOffsetsPartitionResponse result, long timestamp, OffsetsReplyDecoder reply, short version) {
+            ListOffsetsPartitionResponse result,
+            long timestamp,
+            OffsetsReplyDecoder reply,
+            short version,
+            boolean readsCommitted) {
+        long endOffset = readsCommitted && reply.lastStableOffset() >= 0 ? reply.lastStableOffset() : reply.endOffset();
         ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.OFFSET_NOT_AVAILABLE && version < OFFSET_NOT_AVAILABLE_SINCE) {
             result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
@@ -131,8 +143,8 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
         } else if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
             result.setOffset(reply.logStartOffset());
         } else if (timestamp == LATEST) {
-            result.setOffset(reply.endOffset()).setLeaderEpoch(reply.leaderEpoch());
-        } else {
+            result.setOffset(endOffset).setLeaderEpoch(reply.leaderEpoch());
+        } else if (!readsCommitted || reply.foundOffset() < endOffset) {
             result.setOffset(reply.foundOffset())
                     .setTimestamp(reply.foundTimestamp())
                     .setLeaderEpoch(reply.foundEpoch());

@@ -7,7 +7,10 @@ import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.TransactionRef;
+import io.tidemark.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
@@ -30,17 +34,25 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteReque
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Serves OffsetCommit and OffsetDelete. The coordinator rejects a request as a whole, so partitions that must fail
- * individually are left out of it.
+ * Serves OffsetCommit, TxnOffsetCommit and OffsetDelete. The coordinator rejects a request as a whole, so partitions
+ * that must fail individually are left out of it.
  */
 final class OffsetChangeHandler {
     private final BrokerView broker;
     private final GroupRouter router;
+    private final TransactionRouter transactions;
 
-    OffsetChangeHandler(BrokerView broker, GroupRouter router) {
+    OffsetChangeHandler(BrokerView broker, GroupRouter router, TransactionRouter transactions) {
+        this.transactions = transactions;
         this.broker = broker;
         this.router = router;
     }
@@ -67,16 +79,76 @@ final class OffsetChangeHandler {
         GroupRequest.Membership member = GroupRouter.membership(
                 request.memberId(), request.groupInstanceId(), request.generationIdOrMemberEpoch());
         router.send(call, new GroupRequest.Commit(request.groupId(), member, selection.offsets()), reply -> {
-            // Kafka's reply has no message, and the text of the native code would blame the group's size.
-            Errors error = reply.isCoordinatorFull() && !reply.code().retriable()
-                    ? Errors.THROTTLING_QUOTA_EXCEEDED
-                    : KafkaErrors.ofGroup(reply.code());
+            Errors error = errorOf(reply);
             response.topics().stream()
                     .flatMap(topic -> topic.partitions().stream())
                     .filter(at -> at.errorCode() == Errors.NONE.code() || error == Errors.GROUP_AUTHORIZATION_FAILED)
                     .forEach(at -> at.setErrorCode(error.code()));
             call.reply(response);
         });
+    }
+
+    private static Errors errorOf(GroupReply reply) {
+        // Kafka's reply has no message, and the text of the native code would blame the group's size.
+        if (reply.isCoordinatorFull() && !reply.code().retriable()) {
+            return Errors.THROTTLING_QUOTA_EXCEEDED;
+        }
+        return reply.code() == ErrorCode.CONCURRENT_TRANSACTIONS
+                ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                : KafkaErrors.ofGroup(reply.code());
+    }
+
+    void commitInTransaction(TxnOffsetCommitRequestData request, KafkaCall call) {
+        Selection selection = new Selection(call.session());
+        TxnOffsetCommitResponseData response = new TxnOffsetCommitResponseData();
+        for (TxnOffsetCommitRequestTopic topic : request.topics()) {
+            TxnOffsetCommitResponseTopic result = new TxnOffsetCommitResponseTopic().setName(topic.name());
+            response.topics().add(result);
+            for (TxnOffsetCommitRequestPartition at : topic.partitions()) {
+                String metadata = Objects.requireNonNullElse(at.committedMetadata(), "");
+                Errors error = selection.add(
+                        topic.name(), at.partitionIndex(), at.committedOffset(), at.committedLeaderEpoch(), metadata);
+                result.partitions()
+                        .add(new TxnOffsetCommitResponsePartition()
+                                .setPartitionIndex(at.partitionIndex())
+                                .setErrorCode(error.code()));
+            }
+        }
+        Consumer<Errors> reply = error -> {
+            response.topics().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .filter(at -> at.errorCode() == Errors.NONE.code())
+                    .forEach(at -> at.setErrorCode(error.code()));
+            call.reply(response);
+        };
+        String group = request.groupId();
+        if (TransactionRouter.deny(call, request.transactionalId()) != null) {
+            reply.accept(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        } else if (call.session().check(Right.READ, ResourceType.GROUP, group) != null || group.isEmpty()) {
+            reply.accept(group.isEmpty() ? Errors.INVALID_GROUP_ID : Errors.GROUP_AUTHORIZATION_FAILED);
+        } else {
+            TransactionRef producer = TransactionRouter.producer(request.producerId(), request.producerEpoch());
+            GroupRequest.Membership member = GroupRouter.membership(
+                    request.memberId(), request.groupInstanceId(), request.generationIdOrMemberEpoch());
+            transactions.verify(
+                    call,
+                    new TransactionRequest.Verify(request.transactionalId(), producer, List.of(), group),
+                    verified -> {
+                        if (verified.code() == ErrorCode.NONE) {
+                            GroupRequest commit = new GroupRequest.Commit(
+                                    group,
+                                    member,
+                                    selection.offsets(),
+                                    verified.transaction().ref());
+                            router.send(call, commit, stored -> reply.accept(errorOf(stored)));
+                        } else {
+                            reply.accept(
+                                    verified.code().retriable()
+                                            ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                                            : KafkaErrors.ofTransaction(verified.code(), false));
+                        }
+                    });
+        }
     }
 
     void delete(OffsetDeleteRequestData request, KafkaCall call) {

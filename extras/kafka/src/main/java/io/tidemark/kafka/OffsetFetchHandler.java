@@ -44,9 +44,11 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
     private static final class Query {
         private final String group;
         private final Map<String, Set<Integer>> wanted = new LinkedHashMap<>();
+        private final boolean requiresStable;
         private boolean wantsAll;
 
-        Query(String group) {
+        Query(String group, boolean requiresStable) {
+            this.requiresStable = requiresStable;
             this.group = group;
         }
 
@@ -57,7 +59,19 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
 
     private record GroupResult(String group, Errors error, List<TopicResult> topics) {}
 
-    private record TopicResult(String name, Set<Integer> partitions, Map<Integer, GroupOffset> found, Errors error) {}
+    private record TopicResult(String name, Set<Integer> partitions, Map<Integer, GroupOffset> found, Errors error) {
+        GroupOffset offsetOf(int partition) {
+            return isUnstable(partition) ? NO_OFFSET : found.getOrDefault(partition, NO_OFFSET);
+        }
+
+        Errors errorOf(int partition) {
+            return isUnstable(partition) ? Errors.UNSTABLE_OFFSET_COMMIT : error;
+        }
+
+        private boolean isUnstable(int partition) {
+            return found.getOrDefault(partition, NO_OFFSET).offset() == GroupOffset.UNSTABLE;
+        }
+    }
 
     private final BrokerView broker;
     private final GroupRouter router;
@@ -71,7 +85,7 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
     public void handle(OffsetFetchRequestData request, KafkaCall call) {
         long heldBytesMax = call.heapBytes() + HELD_BYTES_MAX;
         if (call.version() < FIRST_WITH_SEVERAL_GROUPS) {
-            Query query = new Query(request.groupId());
+            Query query = new Query(request.groupId(), request.requireStable());
             query.wantsAll = request.topics() == null;
             if (!query.wantsAll) {
                 request.topics().forEach(topic -> query.add(topic.name(), topic.partitionIndexes()));
@@ -81,7 +95,7 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
         }
         Map<String, Query> queries = new LinkedHashMap<>();
         for (OffsetFetchRequestGroup group : request.groups()) {
-            Query query = queries.computeIfAbsent(group.groupId(), Query::new);
+            Query query = queries.computeIfAbsent(group.groupId(), id -> new Query(id, request.requireStable()));
             if (group.topics() == null) {
                 query.wantsAll = true;
             } else {
@@ -102,7 +116,7 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
             done.accept(failure(query, Errors.COORDINATOR_LOAD_IN_PROGRESS));
             return;
         }
-        router.send(call, new GroupRequest.FetchOffsets(query.group), reply -> {
+        router.send(call, new GroupRequest.FetchOffsets(query.group, query.requiresStable), reply -> {
             if (reply.code() != ErrorCode.NONE) {
                 done.accept(failure(query, groupError(reply.code())));
             } else if (call.heapBytes() > heldBytesMax) {
@@ -142,11 +156,12 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
     /** An offset with an unknown topic id is of a deleted topic, or of one that this broker has yet to learn of. */
     private void selectWhenCurrent(Query query, List<GroupOffset> offsets, KafkaCall call, Consumer<GroupResult> done) {
         Map<String, Set<UUID>> idsByName = offsets.stream()
-                .filter(at -> query.wanted.containsKey(at.topic()))
+                .filter(at -> query.wanted.containsKey(at.topic()) && at.offset() != NO_OFFSET.offset())
                 .collect(Collectors.groupingBy(
                         GroupOffset::topic, Collectors.mapping(GroupOffset::topicId, Collectors.toSet())));
         Predicate<ClusterImage> knowsAll = image -> idsByName.values().stream()
-                .allMatch(ids -> ids.stream().anyMatch(id -> image.topic(id).isPresent()));
+                .allMatch(ids -> ids.stream().anyMatch(id -> image.topic(id).isPresent())
+                        || ids.stream().allMatch(image::isDeleted));
         ImageWait.until(broker, call, knowsAll, () -> {
             ClusterImage image = broker.image();
             boolean isInDoubt = image.controllerBroker() == ClusterImage.NO_CONTROLLER && !knowsAll.test(image);
@@ -213,14 +228,14 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
             OffsetFetchResponseTopic out = new OffsetFetchResponseTopic().setName(topic.name);
             response.topics().add(out);
             for (int partition : topic.partitions) {
-                GroupOffset at = topic.found.getOrDefault(partition, NO_OFFSET);
+                GroupOffset at = topic.offsetOf(partition);
                 out.partitions()
                         .add(new OffsetFetchResponsePartition()
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(at.offset())
                                 .setCommittedLeaderEpoch(at.leaderEpoch())
                                 .setMetadata(at.metadata())
-                                .setErrorCode(topic.error.code()));
+                                .setErrorCode(topic.errorOf(partition).code()));
             }
         }
         return response;
@@ -234,14 +249,14 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
             OffsetFetchResponseTopics out = new OffsetFetchResponseTopics().setName(topic.name);
             group.topics().add(out);
             for (int partition : topic.partitions) {
-                GroupOffset at = topic.found.getOrDefault(partition, NO_OFFSET);
+                GroupOffset at = topic.offsetOf(partition);
                 out.partitions()
                         .add(new OffsetFetchResponsePartitions()
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(at.offset())
                                 .setCommittedLeaderEpoch(at.leaderEpoch())
                                 .setMetadata(at.metadata())
-                                .setErrorCode(topic.error.code()));
+                                .setErrorCode(topic.errorOf(partition).code()));
             }
         }
         return group;

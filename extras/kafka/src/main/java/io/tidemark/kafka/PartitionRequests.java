@@ -21,6 +21,7 @@ final class PartitionRequests {
     private final BrokerView broker;
     private final ClientSession session;
     private boolean allowsFollower;
+    private boolean readsCommitted;
 
     PartitionRequests(BrokerView broker, ClientSession session) {
         this.broker = broker;
@@ -58,6 +59,15 @@ final class PartitionRequests {
         allowsFollower = allows;
     }
 
+    /** Sets whether later reads end at the last stable offset. */
+    void readCommitted(boolean value) {
+        readsCommitted = value;
+    }
+
+    boolean readsCommitted() {
+        return readsCommitted;
+    }
+
     boolean allowsFollower() {
         return allowsFollower;
     }
@@ -77,6 +87,7 @@ final class PartitionRequests {
                 .fetchOffset(from.offset())
                 .lastFetchedEpoch(from.lastFetchedEpoch())
                 .allowFollower((short) (allowsFollower ? 1 : 0))
+                .readsCommitted((short) (readsCommitted ? 1 : 0))
                 .maxBytes(maxBytes)
                 .maxWaitMs(maxWaitMs);
         send(

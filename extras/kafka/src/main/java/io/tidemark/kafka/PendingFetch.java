@@ -161,7 +161,10 @@ final class PendingFetch {
             bytes += size;
             readsKept++;
             isFull |= bytes >= maxBytes;
-            isDue |= bytes >= minBytes || partition.hasMoreRecords() || readsKept >= READS_KEPT_MAX;
+            isDue |= bytes >= minBytes
+                    || partition.hasMoreRecords()
+                    || partition.hasAborted()
+                    || readsKept >= READS_KEPT_MAX;
             if (!isDue) {
                 watch(partition, offsets);
             }
@@ -224,7 +227,7 @@ final class PendingFetch {
             loadDeadline.cancel();
         }
         state.onFinished(firstSkipped);
-        call.reply(bytes > 0 ? response.setThrottleTimeMs(0) : response);
+        call.reply(state.session().trim(bytes > 0 ? response.setThrottleTimeMs(0) : response));
     }
 
     /** Releases the leases that the call does not own yet. */

@@ -3,6 +3,7 @@ package io.tidemark.kafka;
 import static io.tidemark.kafka.PartitionRequests.UNSET;
 
 import io.tidemark.image.TopicConfig;
+import io.tidemark.image.TopicState;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.partition.PartitionId;
@@ -11,10 +12,18 @@ import io.tidemark.transport.Frame;
 import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.KafkaAppend;
 import io.tidemark.wire.RecordError;
+import io.tidemark.wire.TransactionRef;
+import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -29,11 +38,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes each batch to its partition's lane before the next request is read, which keeps pipelined requests in order.
- * The lane validates the records and checks the sequence numbers.
+ * The lane validates the records and checks the sequence numbers. The batches of a transaction first need its number
+ * from the coordinator.
  */
 final class ProduceHandler implements ApiHandler<ProduceRequestData> {
     private static final int MAGIC_INDEX = 16;
     private static final int MAGIC = 2;
+    private static final byte[] NO_BYTES = {};
     private static final int STORAGE_ERROR_SINCE = 4;
     private static final int KAFKA_JS_VERSION_MAX = 7;
 
@@ -42,25 +53,30 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
 
     private record Rejection(Errors error, @Nullable String message) {}
 
-    private static final Rejection TRANSACTIONAL = new Rejection(
-            Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-            "Tidemark does not support transactions; remove transactional.id");
-
     private final BrokerView broker;
+    private final TransactionRouter transactions;
     private final ProducerRetries retries;
     private final UnsafeBuffer bytes = new UnsafeBuffer();
     private final RecordBatch batch = new RecordBatch();
 
-    ProduceHandler(BrokerView broker) {
+    ProduceHandler(BrokerView broker, TransactionRouter transactions) {
         this.broker = broker;
+        this.transactions = transactions;
         this.retries = new ProducerRetries(broker::nowNs);
     }
 
     @Override
     public void handle(ProduceRequestData request, KafkaCall call) {
+        handle(request, call, isUnpipelined(request, call), call::reply);
+    }
+
+    /** Passes the response on, unless the request has acks 0. */
+    void handle(
+            ProduceRequestData request, KafkaCall call, boolean isUnpipelined, Consumer<ProduceResponseData> onDone) {
         ProduceResponseData response = new ProduceResponseData();
-        GatheredReply gathered = new GatheredReply(call, response);
-        RecordErrors recordErrors = new RecordErrors();
+        Produce produce =
+                new Produce(call, new GatheredReply(() -> onDone.accept(response)), new RecordErrors(), isUnpipelined);
+        List<Append> unverified = new ArrayList<>(0);
         boolean hasRejection = false;
         for (TopicProduceData data : request.topicData()) {
             RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.WRITE, data.name());
@@ -75,19 +91,33 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                         .buffer()
                         .slice());
                 PartitionId id = topic.partition(partition.index());
-                Rejection rejection = id == null ? new Rejection(topic.error(), topic.denial()) : check(request, topic);
+                int length =
+                        partition.records() == null ? 0 : partition.records().sizeInBytes();
+                Rejection rejection =
+                        id == null ? new Rejection(topic.error(), topic.denial()) : check(request, topic, length);
+                if (rejection == null && batch.isTransactional()) {
+                    rejection = checkTransactional(request, call, unverified);
+                }
                 if (rejection != null) {
                     hasRejection = true;
                     result.setErrorCode(rejection.error().code()).setErrorMessage(rejection.message());
+                    continue;
+                }
+                Append append = new Append(Objects.requireNonNull(id), request, produce, result);
+                if (batch.isTransactional()) {
+                    unverified.add(append.keep(data.name()));
                 } else {
-                    new Append(Objects.requireNonNull(id), call, result, gathered, recordErrors).send(request);
+                    append.send(bytes, TransactionRef.ANY);
                 }
             }
         }
         // Drops the reference to the network buffer.
         bytes.wrap(0, 0);
+        if (!unverified.isEmpty()) {
+            verify(request.transactionalId(), unverified, call);
+        }
         if (request.acks() != 0) {
-            gathered.done();
+            produce.gathered.done();
         } else if (hasRejection) {
             // As in Kafka, this is the only way to tell the producer.
             call.session().disconnect();
@@ -96,7 +126,17 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
         }
     }
 
-    private @Nullable Rejection check(ProduceRequestData request, RequestedTopic topic) {
+    /** Returns the size above which a batch is rejected unread. */
+    int bytesMax(String topic) {
+        return broker.image().topic(topic).map(state -> limitOf(state).bytes()).orElse(0);
+    }
+
+    private BatchSizeLimit limitOf(TopicState topic) {
+        return BatchSizeLimit.of(
+                topic.config().maxMessageBytes(), broker.config().batchBytesMax());
+    }
+
+    private @Nullable Rejection check(ProduceRequestData request, RequestedTopic topic, int length) {
         if (request.acks() < -1 || request.acks() > 1) {
             return new Rejection(Errors.INVALID_REQUIRED_ACKS, "acks must be -1, 0 or 1: acks=" + request.acks());
         }
@@ -104,25 +144,54 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
             return new Rejection(
                     Errors.INVALID_TOPIC_EXCEPTION, "clients cannot write to the internal topic of consumer groups");
         }
-        int length = bytes.capacity();
-        if (length > MAGIC_INDEX && bytes.getByte(MAGIC_INDEX) != MAGIC) {
+        if (bytes.capacity() > MAGIC_INDEX && bytes.getByte(MAGIC_INDEX) != MAGIC) {
             return new Rejection(
                     Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT,
                     "only message format 2 is supported: magic=" + bytes.getByte(MAGIC_INDEX)
                             + "; use a client for Kafka 0.11 or later");
         }
-        BatchSizeLimit limit = BatchSizeLimit.of(
-                Objects.requireNonNull(topic.state()).config().maxMessageBytes(),
-                broker.config().batchBytesMax());
+        BatchSizeLimit limit = limitOf(Objects.requireNonNull(topic.state()));
         if (length > limit.bytes()) {
             return new Rejection(
                     Errors.MESSAGE_TOO_LARGE, "the batch is too large: bytes=" + length + ", " + limit.advice());
         }
+        if (length > bytes.capacity()) {
+            return new Rejection(Errors.NOT_LEADER_OR_FOLLOWER, "the topic has changed while the batch was received");
+        }
         try {
-            return batch.wrap(bytes, 0, length).isTransactional() ? TRANSACTIONAL : null;
+            batch.wrap(bytes, 0, length);
+            return null;
         } catch (InvalidBatchException e) {
             return new Rejection(Errors.INVALID_RECORD, e.getMessage());
         }
+    }
+
+    private @Nullable Rejection checkTransactional(ProduceRequestData request, KafkaCall call, List<Append> earlier) {
+        String denial = request.transactionalId() == null
+                ? "a transactional batch needs a transactional id"
+                : TransactionRouter.deny(call, request.transactionalId());
+        if (denial != null) {
+            return new Rejection(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, denial);
+        }
+        if (request.acks() != -1) {
+            return new Rejection(Errors.INVALID_REQUIRED_ACKS, "a transaction needs acks -1: acks=" + request.acks());
+        }
+        Append first = earlier.isEmpty() ? null : earlier.get(0);
+        return first == null || (first.producerId == batch.producerId() && first.producerEpoch == batch.producerEpoch())
+                ? null
+                : new Rejection(Errors.INVALID_RECORD, "the transactional batches of a request must have one producer");
+    }
+
+    /** A batch that overtakes an earlier one meanwhile has the wrong sequence number, and is sent again. */
+    private void verify(String transactionalId, List<Append> appends, KafkaCall call) {
+        TransactionRef producer = TransactionRouter.producer(appends.get(0).producerId, appends.get(0).producerEpoch);
+        List<GroupOffset> partitions = appends.stream()
+                .map(each -> GroupOffset.ofPartition(each.topic, each.id.topicId(), each.id.partition()))
+                .toList();
+        transactions.verify(
+                call,
+                new TransactionRequest.Verify(transactionalId, producer, partitions, ""),
+                reply -> appends.forEach(each -> each.onVerified(reply)));
     }
 
     /**
@@ -131,9 +200,15 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
      * since 2.4 use a later version, and librdkafka has one partition in a request.
      */
     private static boolean isUnpipelined(ProduceRequestData request, KafkaCall call) {
-        return call.version() <= KAFKA_JS_VERSION_MAX
-                && (request.topicData().size() > 1
-                        || request.topicData().iterator().next().partitionData().size() > 1);
+        return !request.topicData().isEmpty()
+                && isUnpipelined(
+                        call.version(),
+                        request.topicData().size(),
+                        request.topicData().iterator().next().partitionData().size());
+    }
+
+    static boolean isUnpipelined(short version, int topics, int partitionsOfFirst) {
+        return version <= KAFKA_JS_VERSION_MAX && (topics > 1 || partitionsOfFirst > 1);
     }
 
     private static Errors error(ErrorCode code, short version) {
@@ -141,6 +216,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
             case INVALID_REQUEST -> Errors.INVALID_RECORD;
             // Clients treat DUPLICATE_SEQUENCE_NUMBER as success, but the original batch may be uncommitted.
             case DUPLICATE_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case CONCURRENT_TRANSACTIONS -> Errors.NOT_ENOUGH_REPLICAS;
             case STORAGE_ERROR ->
                 version < STORAGE_ERROR_SINCE ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.KAFKA_STORAGE_ERROR;
             default -> PartitionRequests.error(code);
@@ -163,6 +239,9 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
         }
     }
 
+    /** What the batches of one request share. */
+    private record Produce(KafkaCall call, GatheredReply gathered, RecordErrors recordErrors, boolean isUnpipelined) {}
+
     /** One batch in flight. Created while {@link #batch} wraps it. */
     private final class Append {
         private final PartitionId id;
@@ -173,40 +252,63 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
         private final long producerId = batch.producerId();
         private final short producerEpoch = batch.producerEpoch();
         private final int sequence = batch.baseSequence();
+        private final boolean isOldest;
+        private final byte acks;
+        private final int timeoutMs;
+        private String topic = "";
+        private byte[] kept = NO_BYTES;
 
-        Append(
-                PartitionId id,
-                KafkaCall call,
-                PartitionProduceResponse result,
-                GatheredReply gathered,
-                RecordErrors recordErrors) {
+        Append(PartitionId id, ProduceRequestData request, Produce produce, PartitionProduceResponse result) {
             this.id = id;
-            this.call = call;
+            this.call = produce.call;
             this.result = result;
-            this.gathered = gathered;
-            this.recordErrors = recordErrors;
+            this.gathered = produce.gathered;
+            this.recordErrors = produce.recordErrors;
+            this.isOldest = retries.onBatch(id, producerId, producerEpoch, sequence) || produce.isUnpipelined;
+            this.acks = acks(request);
+            this.timeoutMs = timeoutMs(request);
+            gathered.add();
         }
 
-        void send(ProduceRequestData request) {
-            gathered.add();
-            boolean isOldest = retries.onBatch(id, producerId, producerEpoch, sequence) || isUnpipelined(request, call);
+        /** Copies the batch, which must wait for its coordinator. */
+        Append keep(String topicName) {
+            topic = topicName;
+            kept = new byte[bytes.capacity()];
+            bytes.getBytes(0, kept);
+            call.retain(kept.length);
+            return this;
+        }
+
+        void onVerified(GroupReply reply) {
+            UnsafeBuffer copy = new UnsafeBuffer(kept);
+            kept = NO_BYTES;
+            call.retain(-copy.capacity());
+            if (reply.code() == ErrorCode.NONE) {
+                send(copy, reply.transaction().ref().number());
+                return;
+            }
+            // Every Kafka client retries after NOT_ENOUGH_REPLICAS, and knows that nothing was stored.
+            Errors error = reply.code().retriable()
+                    ? Errors.NOT_ENOUGH_REPLICAS
+                    : KafkaErrors.ofTransaction(reply.code(), false);
+            result.setErrorCode(error.code()).setErrorMessage(reply.message());
+            retries.onRejected(id, producerId, producerEpoch, sequence);
+            gathered.done();
+        }
+
+        void send(DirectBuffer records, int transactionNumber) {
             broker.writer()
                     .produceRequest()
                     .topicIdHigh(id.topicId().getMostSignificantBits())
                     .topicIdLow(id.topicId().getLeastSignificantBits())
                     .partition(id.partition())
                     .leaderEpoch(isOldest ? KafkaAppend.OLDEST_BATCH : KafkaAppend.ANY_BATCH)
-                    .acks(acks(request))
-                    .timeoutMs(timeoutMs(request));
+                    .acks(acks)
+                    .timeoutMs(timeoutMs)
+                    .transactionNumber(transactionNumber);
             int lane = broker.laneOf(id.topicId(), id.partition());
             call.session()
-                    .send(
-                            lane,
-                            broker.writer(),
-                            bytes,
-                            0,
-                            bytes.capacity(),
-                            request.acks() == 0 ? null : this::onReply);
+                    .send(lane, broker.writer(), records, 0, records.capacity(), acks == 0 ? null : this::onReply);
         }
 
         /** Kafka applies flush.messages before any reply, but a lane waits for an fsync only with acks ALL. */

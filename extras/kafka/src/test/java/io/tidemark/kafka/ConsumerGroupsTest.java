@@ -33,9 +33,7 @@ import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.GroupState;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
@@ -51,7 +49,6 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -328,8 +325,10 @@ class ConsumerGroupsTest {
                             .toList()
                             .equals(List.of("a1", "b1")));
             for (int version = 4; version <= 6; version++) {
-                var rejected = socket.call(find.setKeyType((byte) 1), version, FindCoordinatorResponseData.class);
-                assertTrue(rejected.coordinators().get(1).errorMessage().contains("does not support transactions"));
+                var rejected = socket.call(find.setKeyType((byte) 2), version, FindCoordinatorResponseData.class);
+                assertEquals(
+                        Errors.INVALID_REQUEST.code(),
+                        rejected.coordinators().get(1).errorCode());
             }
             var none = socket.call(new FindCoordinatorRequestData(), 4, FindCoordinatorResponseData.class);
             assertEquals(List.of(), none.coordinators());
@@ -415,15 +414,6 @@ class ConsumerGroupsTest {
                 .partitionsToOffsetAndMetadata()
                 .get()
                 .get(partition));
-    }
-
-    @Test
-    void aTransactionalProducerIsToldWhyItFails() {
-        try (var producer = new KafkaProducer<>(
-                cluster.properties("transactional.id", "x"), new StringSerializer(), new StringSerializer())) {
-            KafkaException failure = assertThrows(KafkaException.class, producer::initTransactions);
-            assertTrue(failure.getMessage().contains("does not support transactions"), failure::toString);
-        }
     }
 
     @Test

@@ -139,7 +139,7 @@ class MalformedRequestTest {
 
     @Test
     void shouldRejectWhatIsNotAdvertised() {
-        assertCloses(KafkaSocket.encode(new EndTxnRequestData(), 1, 0));
+        assertCloses(KafkaSocket.encode(new EndTxnRequestData(), 5, 0));
         assertCloses(KafkaSocket.encode(new MetadataRequestData(), 13, 0));
     }
 

@@ -108,7 +108,6 @@ class MetadataApiTest {
                     assertEquals(type.responseHeaderVersion(version) == 1, api.hasTaggedReplyHeader(version));
                 }
             }
-            assertNull(served.find(ApiMessageType.END_TXN.apiKey()));
             assertNull(served.find(ApiMessageType.CONSUMER_GROUP_HEARTBEAT.apiKey()));
         }
     }

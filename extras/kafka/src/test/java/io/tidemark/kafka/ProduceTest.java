@@ -347,17 +347,13 @@ class ProduceTest {
     }
 
     @Test
-    void onlyIdempotentProducersGetIds() {
+    void everyIdempotentProducerGetsItsOwnId() {
         Set<Long> ids = new HashSet<>();
         for (int version = 0; version <= 4; version++) {
             var request = new InitProducerIdRequestData().setTransactionalId(null);
             long id = socket.call(request, version, InitProducerIdResponseData.class)
                     .producerId();
             assertTrue(id >= 0 && ids.add(id));
-            assertError(
-                    Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-                    socket.call(request.setTransactionalId("t"), version, InitProducerIdResponseData.class)
-                            .errorCode());
         }
     }
 

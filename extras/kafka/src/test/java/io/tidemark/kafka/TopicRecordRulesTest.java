@@ -33,6 +33,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -90,6 +94,26 @@ class TopicRecordRulesTest {
 
     private void alter(String setting, String value) {
         cluster.client().admin().alterTopic(topic, Map.of(setting, value));
+        // A client may take its metadata from either broker.
+        for (int id = 1; id <= 2; id++) {
+            try (KafkaSocket asked = cluster.connect(id)) {
+                var request = new DescribeConfigsRequestData()
+                        .setResources(List.of(new DescribeConfigsResource()
+                                .setResourceType(ConfigResource.Type.TOPIC.id())
+                                .setResourceName(topic)
+                                .setConfigurationKeys(List.of(setting))));
+                KafkaFixture.await(
+                        setting + " on broker " + id,
+                        () ->
+                                asked
+                                        .call(request, 4, DescribeConfigsResponseData.class)
+                                        .results()
+                                        .get(0)
+                                        .configs()
+                                        .stream()
+                                        .anyMatch(config -> value.equals(config.value())));
+            }
+        }
     }
 
     private PartitionProduceResponse write(MemoryRecords records) {

@@ -10,7 +10,6 @@ import static io.tidemark.kafkatests.Clients.values;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -21,15 +20,16 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -158,10 +158,42 @@ class JavaClientIT {
     }
 
     @Test
-    void transactionsFailWithoutATimeout() {
-        try (var producer = Clients.producer(CLUSTER, "transactional.id=billing")) {
-            KafkaException failure = assertThrows(KafkaException.class, producer::initTransactions);
-            assertFalse(failure instanceof TimeoutException, failure::toString);
+    void recordsAndOffsetsAreCommittedTogetherAndAnOlderProducerIsFenced() throws Exception {
+        CLUSTER.client().admin().createTopic("bills", 3, 3);
+        var partition = new TopicPartition("bills", 0);
+        var all = List.of(partition, new TopicPartition("bills", 1), new TopicPartition("bills", 2));
+        try (var older = Clients.producer(CLUSTER, "transactional.id=billing");
+                var newer = Clients.producer(CLUSTER, "transactional.id=billing");
+                var consumer = consumer(
+                        CLUSTER, "group.id=bills", "isolation.level=read_committed", "enable.auto.commit=false")) {
+            older.initTransactions();
+            for (String outcome : List.of("aborted", "committed", "open")) {
+                older.beginTransaction();
+                for (TopicPartition each : all) {
+                    older.send(new ProducerRecord<>("bills", each.partition(), "key", outcome))
+                            .get();
+                }
+                older.sendOffsetsToTransaction(
+                        Map.of(partition, new OffsetAndMetadata(0, outcome)), consumer.groupMetadata());
+                if (outcome.equals("aborted")) {
+                    older.abortTransaction();
+                } else if (outcome.equals("committed")) {
+                    older.commitTransaction();
+                }
+            }
+            assertEquals(4, consumer.endOffsets(all).get(partition));
+
+            newer.initTransactions();
+            assertThrows(ProducerFencedException.class, older::commitTransaction);
+            newer.beginTransaction();
+            newer.send(new ProducerRecord<>("bills", 0, "key", "newer")).get();
+            newer.commitTransaction();
+
+            assertEquals(
+                    "committed",
+                    consumer.committed(Set.of(partition)).get(partition).metadata());
+            consumer.assign(all);
+            assertEquals(List.of("committed", "committed", "committed", "newer"), sorted(pollValues(consumer, 4)));
         }
     }
 }

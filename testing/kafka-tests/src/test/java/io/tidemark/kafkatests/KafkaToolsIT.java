@@ -1,6 +1,8 @@
 package io.tidemark.kafkatests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Admin;
@@ -10,13 +12,18 @@ import io.tidemark.junit.TidemarkCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.tools.AclCommand;
 import org.apache.kafka.tools.ConfigCommand;
 import org.apache.kafka.tools.GetOffsetShell;
 import org.apache.kafka.tools.TopicCommand;
+import org.apache.kafka.tools.TransactionsCommand;
 import org.apache.kafka.tools.consumer.group.ConsumerGroupCommand;
 import org.apache.kafka.tools.reassign.ReassignPartitionsCommand;
 import org.junit.jupiter.api.Test;
@@ -67,6 +74,35 @@ class KafkaToolsIT {
         }
         expect(groups, "--delete --group workers", "was successful");
         assertEquals(List.of(), CLUSTER.client().admin().listConsumerGroups());
+    }
+
+    @Test
+    void theTransactionsToolFindsAndAbortsATransaction() throws Exception {
+        // This tool takes the address before its subcommand.
+        KafkaTool transactions = arguments -> {
+            Collections.rotate(Arrays.asList(arguments), 2);
+            TransactionsCommand.main(arguments);
+        };
+        CLUSTER.client().admin().createTopic("bills", 2, 1);
+        try (var producer = Clients.producer(CLUSTER, "transactional.id=billing", "transaction.timeout.ms=3600000")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("bills", 0, "key", "a")).get();
+            producer.send(new ProducerRecord<>("bills", 1, "key", "b")).get();
+            String producerId = Long.toString(
+                    CLUSTER.client().admin().describeTransaction("billing").producerId());
+
+            expect(transactions, "list", "billing 1 " + producerId + " Ongoing");
+            expect(transactions, "describe --transactional-id billing", "Ongoing 3600000", "bills-0", "bills-1");
+            expect(transactions, "describe-producers --topic bills --partition 1", producerId + " 0 0 0 ");
+            assertFalse(run(transactions, "find-hanging --topic bills --max-transaction-timeout 0")
+                    .contains(producerId));
+            run(transactions, "abort --topic bills --partition 0 --start-offset 0");
+
+            assertThrows(ProducerFencedException.class, producer::commitTransaction);
+            Clients.await("the markers", () -> run(transactions, "list").contains("CompleteAbort"));
+        }
+        CLUSTER.client().admin().deleteTopic("bills");
     }
 
     @Test

@@ -13,6 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +51,35 @@ class KcatIT {
             kcat(CLUSTER, "-P -t jobs -K : -X enable.idempotence=true", keyed).lines();
             Result read = kcat(CLUSTER, "-e -K : -X auto.offset.reset=earliest -G workers jobs", List.of());
             assertEquals(sorted(keyed), sorted(read.lines()));
+        }
+    }
+
+    @Test
+    void commitsATransactionAndSkipsAbortedOnes() throws Exception {
+        CLUSTER.client().admin().createTopic("bills", 1, 3);
+        try (var producer = Clients.producer(CLUSTER, "transactional.id=java")) {
+            producer.initTransactions();
+            for (int i = 0; i < 6; i++) {
+                producer.beginTransaction();
+                for (String value : values(10 * i, 10 * i + 10)) {
+                    producer.send(new ProducerRecord<>("bills", value)).get();
+                }
+                if (i == 2 || i == 5) {
+                    producer.commitTransaction();
+                } else {
+                    producer.abortTransaction();
+                }
+            }
+        }
+        kcat(CLUSTER, "-P -t bills -X transactional.id=kcat", values(60, 70)).lines();
+
+        List<String> committed =
+                Stream.concat(values(20, 30).stream(), values(50, 70).stream()).toList();
+        for (String bytes : List.of("700", "1000000")) {
+            assertEquals(
+                    committed,
+                    kcat(CLUSTER, "-C -c 30 -t bills -X max.partition.fetch.bytes=" + bytes, List.of())
+                            .lines());
         }
     }
 

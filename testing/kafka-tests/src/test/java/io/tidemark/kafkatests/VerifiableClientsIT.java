@@ -10,58 +10,30 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.PartitionDescription;
-import io.tidemark.tools.Tidemark;
-import io.tidemark.tools.cluster.ZooKeeperCommand;
 import io.tidemark.tools.system.ChildProcess;
-import io.tidemark.tools.system.ChildProcesses;
-import io.tidemark.tools.system.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.tools.VerifiableConsumer;
 import org.apache.kafka.tools.VerifiableProducer;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The clients of Kafka's system tests, against three broker processes with two lanes each. */
-class VerifiableClientsIT {
+/** The clients of Kafka's system tests while brokers are killed. */
+class VerifiableClientsIT extends BrokerProcessesCase {
     private static final String TOPIC = "numbers";
     private static final String GROUP = "verifiers";
     private static final int PARTITIONS = 6;
-    private static final List<String> JVM_OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:-UsePerfData");
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    Path directory;
-
-    private final ChildProcesses children = new ChildProcesses();
-    private final Map<Integer, ChildProcess> brokers = new TreeMap<>();
     private final Map<Position, Integer> acknowledged = new HashMap<>();
     private final Map<Position, Integer> consumed = new HashMap<>();
     private final List<JsonNode> sendErrors = new ArrayList<>();
     private final long[] committed = new long[PARTITIONS];
     private final List<VerifiableClient> clients = new ArrayList<>();
-
-    /** Three native ports, then three Kafka ports. */
-    private final int[] ports = IntStream.generate(() -> Ports.findFree(new Random()))
-            .distinct()
-            .limit(6)
-            .toArray();
-
-    private String zooKeeper;
 
     private record Position(int partition, long offset) {
         static Position of(JsonNode event) {
@@ -70,19 +42,11 @@ class VerifiableClientsIT {
         }
     }
 
-    @AfterEach
-    void killProcesses() {
-        children.destroy();
-    }
-
     @Test
     void nothingIsLostOrStoredTwiceWhenALeaderAndTheCoordinatorAreKilled() throws Exception {
-        zooKeeper = start("zookeeper", Tidemark.class, "zookeeper --data @zookeeper")
-                .awaitLine(ZooKeeperCommand.READY, Clients.WAIT);
-        startBrokers(1, 2, 3);
-        try (Client client = Client.connect(addresses(0))) {
+        try (Client client = startCluster()) {
             var admin = client.admin();
-            await("three brokers", () -> admin.describeCluster().brokers().size() == 3);
+
             admin.createTopic(TOPIC, PARTITIONS, 3);
             // VerifiableProducer disables retries by default.
             Files.writeString(directory.resolve("producer.properties"), "enable.idempotence=true\nretries=2147483647");
@@ -181,37 +145,6 @@ class VerifiableClientsIT {
         return ends;
     }
 
-    private void awaitInSync(Client client) {
-        await(
-                "three replicas in sync",
-                () -> Stream.of(client.admin().describeTopics(), client.admin().describeInternalTopics())
-                        .flatMap(List::stream)
-                        .flatMap(topic -> topic.partitions().stream())
-                        .allMatch(partition -> partition.isr().size() == 3));
-    }
-
-    private void await(String what, BooleanSupplier condition) {
-        System.out.println(Instant.now() + " waiting for " + what);
-        Clients.await(what + ": logs=" + directory, condition);
-    }
-
-    private void kill(int id) {
-        brokers.get(id).kill();
-        assertTrue(brokers.get(id).awaitEnd(Clients.WAIT));
-    }
-
-    private void startBrokers(int... ids) {
-        for (int id : ids) {
-            String arguments = "broker --exit-with-parent --set lanes=2 --id " + id + " --data @broker-" + id
-                    + " --port " + ports[id - 1] + " --kafka-port " + ports[id + 2] + " --coordination zk://"
-                    + zooKeeper + "/tidemark";
-            brokers.put(id, start("broker-" + id, Tidemark.class, arguments));
-        }
-        for (int id : ids) {
-            brokers.get(id).awaitLine("ready broker=", Clients.WAIT);
-        }
-    }
-
     private ChildProcess startClient(Class<?> tool, String options) throws IOException {
         String events = tool.getSimpleName() + ".json";
         clients.add(new VerifiableClient(directory.resolve(events)));
@@ -227,22 +160,5 @@ class VerifiableClientsIT {
                         "--bootstrap-server",
                         addresses(3),
                         options));
-    }
-
-    /** An argument that starts with an at sign is a path in the test's directory. */
-    private ChildProcess start(String name, Class<?> main, String line) {
-        List<String> arguments = Stream.of(line.split(" ", -1))
-                .map(word -> word.startsWith("@")
-                        ? directory.resolve(word.substring(1)).toString()
-                        : word)
-                .toList();
-        var command = new ChildProcess.Command(name, main, JVM_OPTIONS, arguments, directory.resolve(name + ".log"));
-        return children.start(name, () -> ChildProcess.start(command));
-    }
-
-    private String addresses(int first) {
-        return Arrays.stream(ports, first, first + 3)
-                .mapToObj(port -> "127.0.0.1:" + port)
-                .collect(Collectors.joining(","));
     }
 }

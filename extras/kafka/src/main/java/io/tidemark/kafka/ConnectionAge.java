@@ -1,0 +1,27 @@
+package io.tidemark.kafka;
+
+import io.tidemark.image.ClusterImage;
+import io.tidemark.wire.GroupsTopic;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * When a connection was accepted: its position among the listener's connections, and the leader epochs that the groups
+ * topic had.
+ */
+record ConnectionAge(long number, List<Integer> coordinatorEpochs) {
+    static ConnectionAge of(long number, ClusterImage image) {
+        return new ConnectionAge(
+                number,
+                GroupRouter.groupsTopic(image).isEmpty()
+                        ? List.of()
+                        : IntStream.range(0, GroupsTopic.PARTITIONS)
+                                .mapToObj(partition -> GroupRouter.leaderEpoch(image, partition))
+                                .toList());
+    }
+
+    /** Returns whether the coordinator of the partition has begun its epoch after the connection was accepted. */
+    boolean predates(int groupsPartition, int leaderEpoch) {
+        return leaderEpoch > (coordinatorEpochs.isEmpty() ? 0 : coordinatorEpochs.get(groupsPartition));
+    }
+}
