@@ -130,7 +130,7 @@ final class GroupWorkload {
         Map<Integer, Long> stored = new TreeMap<>();
         cluster.oracle().models().forEach((partition, model) -> ends.put(partition, model.committedEnd()));
         ends.values().removeIf(end -> end == 0);
-        for (int round = 0; !workers.isEmpty() && !hasLoss(); round++) {
+        for (int round = 0; !workers.isEmpty() && !cluster.hasDeclaredLoss(); round++) {
             var done = CompletableFuture.allOf(
                     readBack(),
                     ask(new GroupRequest.FetchOffsets(GroupWorker.GROUP))
@@ -162,12 +162,8 @@ final class GroupWorkload {
     }
 
     private void violate(String invariant, String text) {
-        if (!hasLoss()) {
+        if (!cluster.hasDeclaredLoss()) {
             cluster.oracle().failLater(new SimViolation(invariant, text));
         }
-    }
-
-    private boolean hasLoss() {
-        return cluster.oracle().admin().living().stream().anyMatch(record -> record.lossEpoch() >= 0);
     }
 }

@@ -99,20 +99,10 @@ final class MachineWorkload {
     }
 
     private void createTopic(String name) {
-        Parameters parameters = cluster.world().parameters();
-        NewTopic topic = NewTopic.builder(name)
+        cluster.createTopic(NewTopic.builder(name)
                 .partitions(1)
-                .replicationFactor(parameters.replicationFactor())
-                .minIsr(parameters.minIsr())
-                .durability(parameters.fsynced() ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED)
                 .setting("cleanup.policy", "none")
-                .setting("segment.bytes", "4096")
-                .build();
-        SteppedClient client = cluster.clients().get(0).client();
-        for (int attempt = 0; !cluster.oracle().admin().exists(name); attempt++) {
-            Scenario.demand("L-01", attempt < 20, "the topic " + name + " is created");
-            cluster.await(BOUND_NS, client.createTopic(topic)::isDone);
-        }
+                .setting("segment.bytes", "4096"));
     }
 
     private MachineHost newHost() {

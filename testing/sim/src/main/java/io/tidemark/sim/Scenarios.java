@@ -36,7 +36,8 @@ final class Scenarios {
             RestoreScenarios.class,
             SilenceScenarios.class,
             SnapshotScenarios.class,
-            StallScenarios.class);
+            StallScenarios.class,
+            TransactionScenarios.class);
 
     private static final Map<String, Method> BY_NAME = GROUPS.stream()
             .flatMap(group -> Arrays.stream(group.getDeclaredMethods()))

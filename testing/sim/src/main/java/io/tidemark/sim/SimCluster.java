@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import io.tidemark.client.NewTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -213,5 +214,23 @@ final class SimCluster implements AutoCloseable {
         } finally {
             MDC.remove(SIMULATED);
         }
+    }
+
+    /** Creates a topic with the replication of the run. Call before any fault. */
+    void createTopic(NewTopic.Builder builder) {
+        Parameters parameters = world.parameters();
+        NewTopic topic = builder.replicationFactor(parameters.replicationFactor())
+                .minIsr(parameters.minIsr())
+                .durability(parameters.fsynced() ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED)
+                .build();
+        for (int attempt = 0; !oracle.admin().exists(topic.name()); attempt++) {
+            Scenario.demand("L-01", attempt < 20, "the topic " + topic.name() + " is created");
+            await(180 * Scenario.SECOND_NS, clients().get(0).client().createTopic(topic)::isDone);
+        }
+    }
+
+    /** Returns whether an election in any partition may have lost records. */
+    boolean hasDeclaredLoss() {
+        return oracle.admin().living().stream().anyMatch(record -> record.lossEpoch() >= 0);
     }
 }

@@ -149,6 +149,8 @@ final class SimRun {
             compaction.work(new SplittableRandom(seed ^ 0x5eed0c01L));
         }
         MachineWorkload machine = seed % 20 == 13 ? MachineWorkload.start(cluster, seed) : null;
+        TransactionWorkload transactions =
+                seed % 20 == 0 || seed % 20 == 14 ? TransactionWorkload.start(cluster, seed) : null;
         nemesis.plan(faults);
         cluster.clients().forEach(SimClient::work);
         if (seed % 10 == 9) {
@@ -170,6 +172,9 @@ final class SimRun {
         groups.finish();
         if (machine != null) {
             machine.finish();
+        }
+        if (transactions != null) {
+            transactions.finish();
         }
         if (!cluster.commands().isEmpty()) {
             MoveEnd.moveWithoutFaults(cluster);

@@ -22,6 +22,8 @@ final class StaleRequests {
     private static final int FETCH = 5;
     private static final int MESSAGE_HEADER = 8;
     private static final int GROUP_HEADER = 4;
+
+    /** Lower values also accept any epoch. */
     private static final int ANY_EPOCH = -1;
 
     /** The position of the partition in a produce request. A fetch entry starts with it. */
@@ -90,7 +92,7 @@ final class StaleRequests {
             int epoch = LaneView.epochOf(lane, high, low, partition);
             String state = "";
             String why = "";
-            if (epoch != -1 && asked != ANY_EPOCH && epoch != asked) {
+            if (epoch != -1 && asked > ANY_EPOCH && epoch != asked) {
                 state = "request of another epoch";
                 why = "had the wrong leader epoch: requestEpoch=" + asked + ", leaderEpoch=" + epoch;
             } else if (epoch != -1
