@@ -21,6 +21,7 @@ import io.tidemark.tools.metadata.MetadataCommand;
 import io.tidemark.tools.perf.PerfCommand;
 import io.tidemark.tools.soak.SoakCommand;
 import io.tidemark.tools.system.Terminal;
+import io.tidemark.tools.transaction.TransactionCommand;
 import io.tidemark.tools.user.UserCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -153,6 +154,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         commands.put("broker", BrokerCommand::new);
         commands.put("topic", TopicCommand::new);
         commands.put("group", GroupCommand::new);
+        commands.put("transaction", TransactionCommand::new);
         commands.put("cluster", ClusterCommand::new);
         commands.put("user", UserCommand::new);
         commands.put("produce", ProduceCommand::new);

@@ -14,7 +14,9 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.Terminal;
@@ -35,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the group commands, and the admin calls behind them, against one broker. */
+/** Runs the group and transaction commands, and the admin calls behind them, against one broker. */
 @Timeout(120)
 final class GroupCommandsTest {
     private static final TopicPartition FIRST = new TopicPartition("jobs", 0);
@@ -175,6 +177,32 @@ final class GroupCommandsTest {
             assertFails("group reset-offsets g --topic jobs --to end", 1, "the group has members");
             assertFails("consume --topic jobs --partition 0 --group g", 1, "only current members");
         }
+    }
+
+    @Test
+    void shouldListDescribeAndAbortATransaction() {
+        assertFails("transaction describe missing", 1, "transactionalId=missing");
+        try (Producer producer =
+                client.producer(ProducerConfig.builder().transactionalId("a\nb").build())) {
+            producer.beginTransaction();
+            producer.send("jobs", 1, null, "open".getBytes(UTF_8)).join();
+
+            assertTrue(succeed("transaction list --open").get(0).startsWith("id=a\\nb state=Ongoing started=2"));
+            assertEquals(
+                    "topic=jobs partition=1",
+                    succeed("transaction describe a\nb").get(1));
+            assertTrue(succeed("transaction describe a\nb --json")
+                    .get(0)
+                    .endsWith("[{\"topic\":\"jobs\",\"partition\":1}]}"));
+            succeed("transaction abort a\nb");
+
+            assertThrows(TidemarkException.class, producer::commitTransaction);
+            producer.abortTransaction();
+        }
+        send(11);
+        assertEquals(List.of(), succeed("transaction list --open"));
+        assertTrue(succeed("transaction list --json").get(0).contains("\"started\":null"));
+        assertEquals(List.of("11"), succeed("consume jobs --partition 1 --from 5 --max 1 --read-committed"));
     }
 
     @Test

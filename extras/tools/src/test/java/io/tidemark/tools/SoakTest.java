@@ -16,8 +16,12 @@ class SoakTest {
         CommandRun run = CommandRun.of("soak", "--minutes=0.001", "--seed=1031", "--faults=kill,one-way");
 
         assertEquals(0, run.exitCode(), run.describe());
-        for (String expected :
-                List.of("fault=kill count=1", "fault=one-way count=1", "lost=0 duplicated=0 reordered=0", "leaks=[]")) {
+        for (String expected : List.of(
+                "fault=kill count=1",
+                "fault=one-way count=1",
+                "lost=0 duplicated=0 reordered=0",
+                "copiesMissing=0 copiesRepeated=0",
+                "leaks=[]")) {
             assertTrue(run.out().contains(expected), run.describe());
         }
     }

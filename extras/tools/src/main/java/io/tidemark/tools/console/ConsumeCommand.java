@@ -76,6 +76,9 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
             description = "Stop after this long without a record, such as 5, 500ms or 2m.")
     private @Nullable Double timeoutSeconds;
 
+    @Option(names = "--read-committed", description = "Print the records of a transaction only once it has committed.")
+    private boolean readsCommitted;
+
     @Option(
             names = "--with-offsets",
             description = "Print partition, offset, timestamp and key before each value, separated by tabs.")
@@ -140,6 +143,9 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         properties.keySet().removeAll(Set.of("enable.auto.commit", "auto.commit.enable"));
         if (group != null) {
             properties.setProperty("group.id", group);
+        }
+        if (readsCommitted) {
+            properties.setProperty("isolation.level", "read_committed");
         }
         if (rack != null) {
             properties.setProperty("client.rack", rack);

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
  * numbers the partitions of both topics consecutively.
  */
 final class CheckedLoad implements AutoCloseable {
-    private static final List<String> TOPICS = List.of("replicated", "fsynced");
+    static final List<String> TOPICS = List.of("replicated", "fsynced");
     private static final int PARTITIONS_PER_TOPIC = 3;
     private static final int PARTITIONS = TOPICS.size() * PARTITIONS_PER_TOPIC;
     private static final Duration TICK = Duration.ofMillis(50);

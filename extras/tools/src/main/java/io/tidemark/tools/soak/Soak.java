@@ -24,7 +24,7 @@ final class Soak {
     /** Room for the overload bursts between two retention checks. */
     private static final long DISK_BASE_BYTES = 384L << 20;
 
-    private static final long DISK_BYTES_PER_RECORD = 160;
+    private static final long DISK_BYTES_PER_RECORD = 320;
 
     /** The time for idle pool threads to exit before they count as leaked. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(90);
@@ -112,7 +112,8 @@ final class Soak {
                     Server.TIMEOUT,
                     () -> client.admin().describeCluster().brokers().size() == FaultPlan.NODES,
                     () -> "");
-            try (CheckedLoad load = new CheckedLoad(client, FaultPlan.NODES)) {
+            try (CheckedLoad load = new CheckedLoad(client, FaultPlan.NODES);
+                    TransactionLoad transactions = new TransactionLoad(client, FaultPlan.NODES)) {
                 Overload overload = new Overload(burstClient);
                 Recovery recovery = new Recovery(cluster, client.admin(), load);
                 options.plants().forEach(load::plant);
@@ -122,6 +123,7 @@ final class Soak {
                         SoakCluster.IDS.stream().map(cluster::usage).toList();
                 runRounds(new FaultInjector(cluster, network, recovery, overload, report, disk), load);
                 report.history(load.finish());
+                transactions.finish(report);
                 report.print(load.progress() + " overloadRecords=" + overload.acknowledged());
                 SoakCluster.IDS.forEach(id -> checkResources(cluster, id, before.get(id - 1)));
                 cluster.requireNoCrash();

@@ -57,6 +57,7 @@ final class GuideExamplesTest {
                 Page_state_machine.Stock stock; Replicated<Page_state_machine.Sell, Boolean> node;
 
                 void process(Object... values) {}
+                byte[] invoiceFor(byte[] order) { return order; }
                 void reconnect() {}
                 int doOwnWork() { return 0; }
 
