@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** A system and its process layout. */
 public enum ClusterType {
     /** Three broker JVMs and a client JVM. */
-    TIDEMARK_TCP(null, Option.FSYNC, Option.RETENTION),
+    TIDEMARK_TCP(null, Option.FSYNC, Option.RETENTION, Option.TRANSACTION),
     /** The same, with mutual TLS on every connection to a broker. */
     TIDEMARK_TLS(null, Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
@@ -16,9 +16,9 @@ public enum ClusterType {
     /** The same, with threads that yield briefly before they park. */
     TIDEMARK_YIELDING(null),
     /** Three broker JVMs and a JVM with Kafka's client. */
-    TIDEMARK_LISTENER(null),
+    TIDEMARK_LISTENER(null, Option.TRANSACTION),
     /** Three broker JVMs and a client JVM. */
-    KAFKA("kafka", Option.RETENTION),
+    KAFKA("kafka", Option.RETENTION, Option.TRANSACTION),
     /** Three nodes in one JVM; tasks are applied at the leader. */
     JRAFT("jraft", Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
     /** Three nodes in one JVM; the client reaches the leader through shared memory. */

@@ -55,6 +55,9 @@ final class KafkaClients implements RunningCluster {
         config.put("linger.ms", isBatched ? 10 : 0);
         config.put("retry.backoff.ms", 20);
         config.put("send.buffer.bytes", -1);
+        if (load.option() == Load.Option.TRANSACTION) {
+            config.put("transactional.id", topic);
+        }
         var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
         return new TopicSender(producer, topic, load, onCommit);
     }
@@ -66,6 +69,7 @@ final class KafkaClients implements RunningCluster {
         private final Callback callback;
         private final AtomicLong committed = new AtomicLong();
         private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
+        private final int transactionPartitions;
         private long sent;
 
         TopicSender(KafkaProducer<byte[], byte[]> producer, String topic, Load load, Runnable onCommit)
@@ -73,10 +77,18 @@ final class KafkaClients implements RunningCluster {
             this.producer = producer;
             this.topic = topic;
             value = load.newValue();
+            transactionPartitions = load.option() == Load.Option.TRANSACTION ? load.partitions() : 0;
+            if (transactionPartitions > 0) {
+                producer.initTransactions();
+                producer.beginTransaction();
+            }
             for (var first : IntStream.range(0, load.partitions())
                     .mapToObj(partition -> producer.send(new ProducerRecord<>(topic, partition, null, value)))
                     .toList()) {
                 first.get();
+            }
+            if (transactionPartitions > 0) {
+                producer.commitTransaction();
             }
             callback = (metadata, failure) -> {
                 if (failure == null) {
@@ -107,7 +119,16 @@ final class KafkaClients implements RunningCluster {
 
         @Override
         public void sendAndWait() throws Exception {
-            producer.send(new ProducerRecord<>(topic, value), callback).get();
+            if (transactionPartitions == 0) {
+                producer.send(new ProducerRecord<>(topic, value), callback).get();
+                return;
+            }
+            producer.beginTransaction();
+            for (int partition = 0; partition < transactionPartitions; partition++) {
+                var unused = producer.send(new ProducerRecord<>(topic, partition, null, value));
+            }
+            producer.commitTransaction();
+            committed.incrementAndGet();
         }
 
         @Override

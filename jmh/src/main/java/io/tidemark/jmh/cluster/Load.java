@@ -29,6 +29,8 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         RETENTION,
         /** Tidemark: the producer has a client of its own, so that it does not queue behind another load. */
         OWN_CLIENT,
+        /** Tidemark and Kafka, one in flight: a transaction with one record for each partition. */
+        TRANSACTION,
         /** Each record increments a replicated counter and gets its value. Replicas fsync before they acknowledge. */
         COUNTER,
         /** Linearizable reads of such a counter. */

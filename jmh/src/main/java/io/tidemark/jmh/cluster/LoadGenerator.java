@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 
 /**
- * Takes one sample. Its metrics are {@code rate} in records per second, or {@code p50} and {@code p99} in µs. A load
- * with a probe adds {@code probe-p50} and {@code probe-p99}.
+ * Takes one sample. Its metrics are {@code rate} in records per second, {@code p50} and {@code p99} in µs, or all
+ * three. A load with a probe adds {@code probe-p50} and {@code probe-p99}.
  */
 final class LoadGenerator {
     private static final int RECORDS_PER_CLOCK_READ = 256;
@@ -85,7 +85,9 @@ final class LoadGenerator {
             latencies.recordValue(System.nanoTime() - sentNs);
             sent++;
         } while (System.nanoTime() - startNs < durationNs);
-        return percentiles();
+        Map<String, Double> metrics = new HashMap<>(rate(sent));
+        metrics.putAll(percentiles());
+        return metrics;
     }
 
     private Map<String, Double> scheduled() throws Exception {

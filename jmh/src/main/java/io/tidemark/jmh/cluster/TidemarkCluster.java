@@ -7,6 +7,7 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.SendCallback;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ClientAuth;
@@ -153,12 +154,20 @@ final class TidemarkCluster implements RunningCluster {
         private final String topic;
         private final byte[] value;
         private final boolean needsCallback;
+        private final boolean hasTransactions;
         private final SendCallback callback;
 
         TopicSender(String topic, Load load, Runnable onCommit) {
             this.topic = topic;
             ownClient = load.option() == Load.Option.OWN_CLIENT ? connector.get() : null;
-            producer = Objects.requireNonNullElse(ownClient, client).producer();
+            hasTransactions = load.option() == Load.Option.TRANSACTION;
+            if (hasTransactions) {
+                producer = client.producer(
+                        ProducerConfig.builder().transactionalId(topic).build());
+                producer.beginTransaction();
+            } else {
+                producer = Objects.requireNonNullElse(ownClient, client).producer();
+            }
             value = load.newValue();
             needsCallback = load.isScheduled();
             callback = (position, failure) -> onCommit.run();
@@ -167,6 +176,9 @@ final class TidemarkCluster implements RunningCluster {
                     .map(partition -> producer.send(topic, partition.partition(), null, value))
                     .toList()
                     .forEach(CompletableFuture::join);
+            if (hasTransactions) {
+                producer.commitTransaction();
+            }
         }
 
         @Override
@@ -181,7 +193,13 @@ final class TidemarkCluster implements RunningCluster {
 
         @Override
         public void sendAndWait() {
-            producer.send(topic, null, value).join();
+            if (hasTransactions) {
+                producer.beginTransaction();
+                partitions.forEach(partition -> producer.send(topic, partition.partition(), null, value, callback));
+                producer.commitTransaction();
+            } else {
+                producer.send(topic, null, value).join();
+            }
         }
 
         @Override
@@ -199,12 +217,13 @@ final class TidemarkCluster implements RunningCluster {
             long records;
             try (Consumer consumer = client.consumer()) {
                 records = consumer.endOffsets(partitions).values().stream()
-                        .mapToLong(end -> end - 1)
+                        // A transaction has a record and a marker, and the last marker may be in flight.
+                        .mapToLong(end -> hasTransactions ? (end - 1) / 2 : end - 1)
                         .sum();
             }
             client.admin().deleteTopic(topic);
             site.awaitDeleted(topic);
-            return records;
+            return hasTransactions ? records / partitions.size() : records;
         }
     }
 }

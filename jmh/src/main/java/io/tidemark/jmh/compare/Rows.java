@@ -30,6 +30,7 @@ final class Rows {
         sustained();
         throughput();
         commitLatency();
+        transactions();
         stateMachine();
         recoveryAndCompaction();
         coldStart();
@@ -220,6 +221,28 @@ final class Rows {
         add("latency-yielding-p50", title + ", yielding", "µs", Kind.TIME, null, yielding, yieldingAeron);
         Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
         add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 3.0, jraftPair(fsynced, "rate"));
+    }
+
+    private void transactions() {
+        section = "Transactions";
+        Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 3, Option.TRANSACTION);
+        ClusterType listener = ClusterType.TIDEMARK_LISTENER;
+        add("transaction-rate", "Three partitions, 100 B each", "commits/s", Kind.RATE, 2.0, tcpPair(load, "rate"));
+        add("transaction-p99", "From begin to commit, p99", "µs", Kind.TIME, 1.0, tcpPair(load, "p99"));
+        add(
+                "transaction-kafka-rate",
+                "With Kafka's producer",
+                "commits/s",
+                Kind.RATE,
+                2.0,
+                kafkaPair(listener, load, "rate"));
+        add(
+                "transaction-kafka-p99",
+                "With Kafka's producer, p99",
+                "µs",
+                Kind.TIME,
+                1.0,
+                kafkaPair(listener, load, "p99"));
     }
 
     private void stateMachine() {
