@@ -207,7 +207,12 @@ public interface Consumer extends AutoCloseable {
         throw Unimplemented.method(Consumer.class, "seekToCommitted", this);
     }
 
-    /** Returns the positions that are known, for {@link Producer#sendOffsets}. Needs a group id. Does not block. */
+    /**
+     * Returns the positions that are known, for {@link Producer#sendOffsets}. Does not block. If a rebalance has taken
+     * back records that were delivered since the last call, the group rejects the result, because they are read again.
+     *
+     * @throws IllegalStateException if the consumer has no group id, or commits automatically
+     */
     default GroupPositions groupPositions() {
         throw Unimplemented.method(Consumer.class, "groupPositions", this);
     }

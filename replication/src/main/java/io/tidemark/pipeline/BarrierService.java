@@ -68,6 +68,26 @@ final class BarrierService {
         source.onParked();
     }
 
+    /** Starts a round for a service of the lane. */
+    long startRound(ServedPartition partition, PartitionLeader leader) {
+        long round = rounds.next();
+        rounds.send(partition, leader, round);
+        return round;
+    }
+
+    /** With a member that knows no rounds, the service must rely on its lease. */
+    boolean isConfirmed(ServedPartition partition, PartitionLeader leader, long round, long sinceNs, long nowNs) {
+        Replica missing = BarrierRounds.unconfirmed(partition, leader, round);
+        if (missing == null || BarrierRounds.isTooOld(partition, missing)) {
+            return true;
+        }
+        rounds.send(partition, leader, round);
+        if (nowNs - sinceNs >= WAIT_MAX_NS) {
+            BarrierRounds.reportOverdue(partition, leader, round, sinceNs);
+        }
+        return false;
+    }
+
     private Waiting waitingFor(ServedPartition partition, PartitionLeader leader) {
         Waiting entry = byLeader.get(leader);
         if (entry == null) {

@@ -77,7 +77,7 @@ final class Lane {
     private final CompletionStage completion;
     private final FetchService fetches;
     private final ConsumeService consumes;
-    private final BarrierService barriers;
+    final BarrierService barriers;
     private final FollowerFetcher fetcher;
     private final LaneService service;
     private final ProducerTimers producerTimers;

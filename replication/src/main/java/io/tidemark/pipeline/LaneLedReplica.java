@@ -63,6 +63,16 @@ record LaneLedReplica(
     }
 
     @Override
+    public long startRound() {
+        return lane.barriers.startRound(partition.served, leader);
+    }
+
+    @Override
+    public boolean isConfirmed(long round, long sinceNs) {
+        return lane.barriers.isConfirmed(partition.served, leader, round, sinceNs, lane.nowNs());
+    }
+
+    @Override
     public long logEndOffset() {
         return partition.log.logEndOffset();
     }

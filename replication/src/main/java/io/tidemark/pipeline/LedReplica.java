@@ -30,6 +30,12 @@ public interface LedReplica {
     /** Returns whether a committed append may be acknowledged; see {@link LeaseRule}. */
     boolean mayAcknowledge();
 
+    /** Starts a round in which the ISR confirms that this is still the leader (R22), and returns its number. */
+    long startRound();
+
+    /** Returns whether the round is confirmed. Ask after each batch of events until it is. */
+    boolean isConfirmed(long round, long sinceNs);
+
     long logEndOffset();
 
     long highWatermark();

@@ -35,7 +35,9 @@ final class GroupPartition {
     private static final int HELD_BYTES_MIN = 256 << 10;
     private static final int MEMORY_PER_HELD_BYTE = 32;
 
-    private record Held(GroupExchange exchange, GroupReply reply, long bytes, long endOffset, long deadlineNs) {}
+    private static final long NO_ROUND = -1;
+
+    private record Held(GroupExchange exchange, GroupReply reply, long bytes, long endOffset, long round, long deadlineNs) {}
 
     private final GroupService.Shared shared;
     private final LaneContext context;
@@ -150,7 +152,9 @@ final class GroupPartition {
         } else {
             long bytes = exchange.bytesWith(reply);
             heldBytes += bytes;
-            held.add(new Held(exchange, reply, bytes, replica.logEndOffset(), clock.getAsLong() + COMMIT_TIMEOUT_NS));
+            // A leader can be replaced while its lease is valid, and would then return outdated offsets.
+            long round = exchange.request instanceof GroupRequest.FetchOffsets ? replica.startRound() : NO_ROUND;
+            held.add(new Held(exchange, reply, bytes, replica.logEndOffset(), round, clock.getAsLong() + COMMIT_TIMEOUT_NS));
         }
     }
 
@@ -168,11 +172,15 @@ final class GroupPartition {
 
     void sendCommitted() {
         transactions.onProgress();
-        while (!held.isEmpty() && held.element().endOffset <= replica.highWatermark()) {
+        while (!held.isEmpty() && held.element().endOffset <= replica.highWatermark() && isConfirmed(held.element())) {
             Held next = removeHeld();
             GroupReply obstacle = obstacle(next.exchange.request);
             send(next.exchange, obstacle == null ? next.reply : obstacle);
         }
+    }
+
+    private boolean isConfirmed(Held reply) {
+        return reply.round == NO_ROUND || replica.isConfirmed(reply.round, reply.deadlineNs - COMMIT_TIMEOUT_NS);
     }
 
     /** Returns the retriable error for a request that may be neither started nor acknowledged now, or null. */

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -260,6 +261,7 @@ class TransactionsTest extends TransactionCase {
             assertThrows(IllegalStateException.class, producer::commitTransaction);
             assertThrows(IllegalStateException.class, () -> producer.appendIf("out", 0, 0, List.of()));
             commit(producer, "out", 0);
+            producer.commitTransaction();
             assertThrows(IllegalStateException.class, producer::abortTransaction);
             producer.beginTransaction();
             send(producer, "out", 0, "open");
@@ -312,5 +314,52 @@ class TransactionsTest extends TransactionCase {
         assertEquals(
                 List.of(7L, 6L),
                 List.of(offsets.get(IN).offset(), offsets.get(OUT).offset()));
+    }
+
+    @Test
+    void shouldNotCommitRecordsThatARebalanceDeliversAgain() {
+        try (Producer producer = producer("copier");
+                Consumer consumer = client.consumer(committed().groupId("g").build())) {
+            commit(producer, "in", 0, "a");
+            consumer.subscribe("in");
+            producer.beginTransaction();
+            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            consumer.subscribe("in", "out");
+            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+
+            assertThrows(CommitFailedException.class, () -> producer.sendOffsets(consumer.groupPositions()));
+
+            producer.abortTransaction();
+            consumer.seekToCommitted();
+            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            producer.beginTransaction();
+            producer.sendOffsets(consumer.groupPositions());
+            producer.commitTransaction();
+        }
+    }
+
+    @Test
+    void shouldRejectThePositionsOfAConsumerThatCommitsAutomatically() {
+        try (Consumer consumer = client.consumer(committed().groupId("g").enableAutoCommit(true).build())) {
+            assertThrows(IllegalStateException.class, consumer::groupPositions);
+        }
+    }
+
+    @Test
+    void shouldNotCommitAfterACallHasThrown() {
+        var oversized = Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(0, "x".repeat(5000)));
+        try (Producer producer = producer("p")) {
+            for (Executable call : List.<Executable>of(
+                    () -> producer.send("out", 0, null, new byte[17 << 20]).join(),
+                    () -> send(producer, "out", -5, "b"),
+                    () -> producer.sendOffsets(new GroupPositions("g", "", "", -1, oversized, Map.of())))) {
+                producer.beginTransaction();
+                send(producer, "out", 0, "a");
+                assertThrows(RuntimeException.class, call);
+                assertEquals(ErrorCode.TRANSACTION_ABORTED, reasonOf(producer::commitTransaction));
+                producer.abortTransaction();
+            }
+        }
+        assertEquals(List.of(), read("out", 0));
     }
 }

@@ -144,7 +144,7 @@ public final class Replicated<C, R> implements AutoCloseable {
     public CompletableFuture<Void> upgrade(int version) {
         if (version < 1 || version > host.machine.logicVersion()) {
             throw new IllegalArgumentException("the machine does not have this version: version=" + version
-                    + ", allowed: 1 to its logicVersion(), which is " + host.machine.logicVersion());
+                    + ", logicVersion=" + host.machine.logicVersion() + "; versions start at 1, and the newer code must be deployed first");
         }
         return host.upgrade(version).thenApply(none -> null);
     }

@@ -257,7 +257,7 @@ final class ClientConsumer implements Consumer {
 
     @Override
     public void seekToCommitted() {
-        group();
+        group().forgetDelivered();
         assigned(assignment.names()).forEach(partition -> assignment.seek(partition, AssignedPartition.COMMITTED));
     }
 
@@ -464,6 +464,9 @@ final class ClientConsumer implements Consumer {
                 reader.repeatFailure();
             }
             final int count = reader.drain(handler);
+            if (count > 0 && group != null) {
+                group.onDelivered();
+            }
             if (count > 0 || Thread.currentThread().isInterrupted()) {
                 return count;
             }

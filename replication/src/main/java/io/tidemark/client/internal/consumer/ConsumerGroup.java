@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
@@ -50,6 +51,15 @@ final class ConsumerGroup {
     private Membership membership = Membership.NONE;
 
     private Set<TopicPartition> pausedBeforeRebalance = Set.of();
+
+    /** The last result of {@link #positions}, and whether records were delivered after it. */
+    private Map<TopicPartition, OffsetAndMetadata> reported = Map.of();
+
+    private boolean hasDelivered;
+
+    /** A membership whose delivered records a rebalance has taken back before their positions were reported. */
+    private @Nullable Membership rewound;
+
     private int join;
     private boolean mustJoin;
     private boolean releasing;
@@ -173,6 +183,9 @@ final class ConsumerGroup {
         if (releasing || owned.isEmpty()) {
             return;
         }
+        if (hasDelivered && rewound == null && !assignment.positions().equals(reported)) {
+            rewound = membership;
+        }
         releasing = true;
         try {
             if (lost) {
@@ -225,7 +238,22 @@ final class ConsumerGroup {
         return commits.explicit(sender(), offsets);
     }
 
+    void onDelivered() {
+        hasDelivered = true;
+    }
+
+    /** The application has dropped what it did with the delivered records. */
+    void forgetDelivered() {
+        hasDelivered = false;
+        rewound = null;
+    }
+
+    /** After a rewind they name the earlier generation, so a transaction with the earlier records cannot commit. */
     GroupPositions positions() {
+        if (config.enableAutoCommit()) {
+            throw new IllegalStateException("automatic commits would include the records of an aborted transaction: group="
+                    + requests.group() + "; turn enableAutoCommit off");
+        }
         final Map<TopicPartition, OffsetAndMetadata> offsets = assignment.positions();
         final Map<TopicPartition, UUID> topicIds = new HashMap<>();
         for (TopicPartition name : offsets.keySet()) {
@@ -234,7 +262,9 @@ final class ConsumerGroup {
                 topicIds.put(name, read);
             }
         }
-        final Membership sender = sender();
+        final Membership sender = rewound == null || topics.isEmpty() ? sender() : rewound;
+        reported = offsets;
+        forgetDelivered();
         return new GroupPositions(
                 requests.group(), sender.memberId(), sender.instanceId(), sender.generation(), offsets, topicIds);
     }

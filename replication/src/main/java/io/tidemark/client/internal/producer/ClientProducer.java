@@ -451,9 +451,9 @@ final class ClientProducer implements Producer {
         Objects.requireNonNull(topic, "topic");
         final long size = (long) keyLength + valueLength + headersBytes;
         if (size > BatchLimit.HIGHEST_BYTES) {
-            throw new IllegalArgumentException("record too large for any broker: topic=" + topic + ", sizeBytes=" + size
+            throw notSent(new IllegalArgumentException("record too large for any broker: topic=" + topic + ", sizeBytes=" + size
                     + ", batchBytesMax=" + pool.sizes().brokerLimitBytes() + ", highestBatchBytesMax="
-                    + BatchLimit.HIGHEST_BYTES + "; send less in one record");
+                    + BatchLimit.HIGHEST_BYTES + "; send less in one record"));
         }
         return keyLength + valueLength + headersBytes;
     }
@@ -462,6 +462,19 @@ final class ClientProducer implements Producer {
     private @Nullable PartitionQueue route(
             String topic, long partition, @Nullable Object key, long keyHash, int bytes, OffsetCallback callback) {
         Objects.requireNonNull(callback, "callback");
+        try {
+            return findQueue(topic, partition, key, keyHash, bytes, callback);
+        } catch (RuntimeException e) {
+            throw notSent(e);
+        }
+    }
+
+    /** A transaction must not commit without a record whose send has thrown. */
+    private RuntimeException notSent(RuntimeException e) {
+        return transactions == null ? e : transactions.onThrown(e);
+    }
+
+    private @Nullable PartitionQueue findQueue(String topic, long partition, @Nullable Object key, long keyHash, int bytes, OffsetCallback callback) {
         TopicQueues queues = topics.get(topic);
         final int needed = (int) Math.max(0, partition);
         if (queues == null || needed >= queues.partitionCount(metadata.view())) {
@@ -522,16 +535,16 @@ final class ClientProducer implements Producer {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             checkOpen();
-            throw new BackPressureException("interrupted while waiting for memory: topic=" + queue.topic()
-                    + ", partition=" + queue.partition() + "; the record was not sent");
+            throw notSent(new BackPressureException("interrupted while waiting for memory: topic=" + queue.topic()
+                    + ", partition=" + queue.partition() + "; the record was not sent"));
         }
         checkOpen();
         agent.metrics().onSendFailed(1);
-        throw new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
+        throw notSent(new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
                 + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
                 + config.blockTimeout() + "; send more slowly, or raise " + pool.limitName()
                 + metadata.view().offlineClause(queue.topic(), queue.partition())
-                + agent.cluster().warning());
+                + agent.cluster().warning()));
     }
 
     /** The senders of a partition wait in order, and only the first waits at the pool. Returns null on timeout. */

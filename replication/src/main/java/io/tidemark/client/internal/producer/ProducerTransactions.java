@@ -97,6 +97,15 @@ public final class ProducerTransactions {
 
     /** Waits for the metadata of a topic that the consumer has not read, unless the client has it. */
     public CompletableFuture<Boolean> sendOffsets(GroupPositions positions) {
+        Objects.requireNonNull(positions, "positions");
+        try {
+            return submit(new Operation(Kind.OFFSETS, commitOf(positions)));
+        } catch (RuntimeException e) {
+            throw onThrown(e);
+        }
+    }
+
+    private GroupRequest.Commit commitOf(GroupPositions positions) {
         GroupRequests.checkSizes(positions.offsets());
         final List<GroupOffset> offsets = new ArrayList<>();
         positions.offsets().forEach((name, at) -> {
@@ -109,7 +118,7 @@ public final class ProducerTransactions {
         });
         final GroupRequest.Membership member =
                 new GroupRequest.Membership(positions.memberId(), positions.groupInstanceId(), positions.generation());
-        return submit(new Operation(Kind.OFFSETS, new GroupRequest.Commit(positions.groupId(), member, offsets)));
+        return new GroupRequest.Commit(positions.groupId(), member, offsets);
     }
 
     public CompletableFuture<Boolean> commit() {
@@ -159,6 +168,12 @@ public final class ProducerTransactions {
             return fenced != null ? fenced : cannotCommit(Objects.requireNonNull(reason));
         }
         return misuse("a producer with a transactional id sends only between beginTransaction and the commit");
+    }
+
+    /** Makes the transaction fail, because a call that should have added to it throws this. Thread-safe. */
+    RuntimeException onThrown(RuntimeException e) {
+        onSendFailed(e instanceof TidemarkException known ? known : new TidemarkException(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()), e));
+        return e;
     }
 
     /** Makes the transaction fail, because one of its records has. Thread-safe. */
@@ -277,7 +292,7 @@ public final class ProducerTransactions {
     private void sendOffsets(Operation operation, boolean isFree) {
         final GroupRequest.Commit offsets = Objects.requireNonNull(operation.offsets);
         if (phase == Phase.FAILED) {
-            operation.result.completeExceptionally(cannotCommit(Objects.requireNonNull(failure)));
+            operation.result.completeExceptionally(Objects.requireNonNull(failureOfSends()));
         } else if (phase != Phase.OPEN) {
             operation.result.completeExceptionally(misuse("no transaction is open; call beginTransaction first"));
         } else if (offsets.offsets().isEmpty()) {
@@ -296,7 +311,10 @@ public final class ProducerTransactions {
     }
 
     private void commit(Operation operation, boolean isFree) {
-        if (phase == Phase.IDLE) {
+        if (phase == Phase.IDLE && isCommitted) {
+            // The caller of the first attempt may have stopped waiting.
+            operation.result.complete(true);
+        } else if (phase == Phase.IDLE) {
             operation.result.completeExceptionally(misuse("no transaction is open; call beginTransaction first"));
         } else if (phase == Phase.FAILED) {
             failCommit(operation);
@@ -445,7 +463,7 @@ public final class ProducerTransactions {
             case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, FENCED_INSTANCE_ID ->
                 new CommitFailedException(
                         reply.code(),
-                        "the consumer has lost its assignment: " + text + "; abort the transaction",
+                        "the consumer has lost the assignment under which it read the records: code=" + reply.code() + "; abort the transaction, and call seekToCommitted",
                         false);
             default -> new TidemarkException(reply.code(), text, null);
         };
