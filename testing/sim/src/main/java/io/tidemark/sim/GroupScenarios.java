@@ -63,6 +63,24 @@ final class GroupScenarios {
         demand("G-03", committed(scenario) == 2, "its offset is not stored");
     }
 
+    // The former coordinator has its lease, hears of no election, and is the only broker that a second client reaches.
+    @Setup(silenceMs = 500)
+    void shouldReturnNoOffsetsFromACoordinatorThatWasReplacedWithinItsLease(Scenario scenario) {
+        SimBroker old = coordinator(scenario, ask(scenario, commit(scenario, Membership.NONE, 1)));
+        Checks.assertNotEquals(old, scenario.controller());
+        SimClient stale = scenario.cluster.addClient();
+        scenario.await("the second client's read", stale.client().group(new GroupRequest.FetchOffsets(GROUP))::isDone);
+        scenario.cutClientBothWays(old);
+        scenario.isolate(old);
+        scenario.cutFromCoordination(old);
+        ask(scenario, commit(scenario, Membership.NONE, 2));
+
+        var read = stale.client().group(new GroupRequest.FetchOffsets(GROUP));
+        scenario.runFor(SECOND_NS / 2);
+        demand("G-01", !read.isDone() || read.join().offsets().get(0).offset() == 2, "the read has the last commit");
+        stale.open();
+    }
+
     void shouldSkipNoRecordWhileWorkersAndBrokersFail(Scenario scenario) {
         GroupWorkload workload = new GroupWorkload(scenario.cluster, 1);
         workload.start();

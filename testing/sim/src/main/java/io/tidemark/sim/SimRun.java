@@ -169,12 +169,14 @@ final class SimRun {
         cluster.runFor(FAULTS_NS);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
+        if (transactions != null) {
+            transactions.finish();
+            awaitConvergence(cluster);
+        }
+        checkQuiet(cluster);
         groups.finish();
         if (machine != null) {
             machine.finish();
-        }
-        if (transactions != null) {
-            transactions.finish();
         }
         if (!cluster.commands().isEmpty()) {
             MoveEnd.moveWithoutFaults(cluster);
@@ -191,6 +193,7 @@ final class SimRun {
 
     void finish(SimCluster cluster, Nemesis nemesis) {
         converge(cluster, nemesis);
+        checkQuiet(cluster);
         check(cluster);
     }
 
@@ -220,7 +223,6 @@ final class SimRun {
             cluster.runFor(EVIDENCE_NS);
             awaitConvergence(cluster);
         }
-        checkQuiet(cluster);
     }
 
     private static boolean needsHelp(SimCluster cluster) {
