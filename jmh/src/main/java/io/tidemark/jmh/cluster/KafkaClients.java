@@ -57,6 +57,7 @@ final class KafkaClients implements RunningCluster {
         config.put("send.buffer.bytes", -1);
         if (load.option() == Load.Option.TRANSACTION) {
             config.put("transactional.id", topic);
+            config.put("retry.backoff.ms", 1);
         }
         var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
         return new TopicSender(producer, topic, load, onCommit);

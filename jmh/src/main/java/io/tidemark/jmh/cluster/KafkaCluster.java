@@ -62,6 +62,8 @@ final class KafkaCluster {
         properties.setProperty("log.initial.task.delay.ms", "100");
         properties.setProperty("log.segment.delete.delay.ms", "100");
         properties.setProperty("log.retention.check.interval.ms", "500");
+        // The default of 20 ms, while the previous transaction ends, would dominate a small one.
+        properties.setProperty("add.partitions.to.txn.retry.backoff.ms", "1");
         return properties;
     }
 }
