@@ -486,7 +486,8 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * Waits for the transaction's sends and commits it. It fails if any of them has failed or thrown. Consumers see the records shortly after this returns. Repeating a successful call does nothing.
+     * Waits for the transaction's sends and commits it. It fails if any of them has failed or thrown. Consumers see the
+     * records shortly after this returns. Repeating a successful call does nothing.
      *
      * @throws TidemarkException if the transaction is not known to be committed. If its {@link
      *     TidemarkException#outcomeUnknown() outcome is unknown}, the call can be repeated

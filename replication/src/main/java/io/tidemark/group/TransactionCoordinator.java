@@ -318,7 +318,10 @@ public final class TransactionCoordinator {
         }
         return record.state() == State.ABORTING || record.state() == State.ABORTED
                 ? GroupReply.OK
-                : error(ErrorCode.INVALID_TRANSACTION_STATE, id, ", state=" + record.state().text + "; no transaction is open");
+                : error(
+                        ErrorCode.INVALID_TRANSACTION_STATE,
+                        id,
+                        ", state=" + record.state().text + "; no transaction is open");
     }
 
     private GroupReply abort(String id, TransactionRecord record, String reason) {

@@ -51,7 +51,9 @@ final class TransactionAppends {
                             + ", cause="
                             + (admission == TransactionTable.Admission.FULL
                                     ? "too many transactions are open; retry, or raise memory.bytes"
-                                    : admission == TransactionTable.Admission.FENCED ? "a timeout, an operator or a newer producer has aborted the transaction" : code.text()));
+                                    : admission == TransactionTable.Admission.FENCED
+                                            ? "a timeout, an operator or a newer producer has aborted the transaction"
+                                            : code.text()));
         }
         return admission == TransactionTable.Admission.OPENS;
     }

@@ -37,7 +37,8 @@ final class GroupPartition {
 
     private static final long NO_ROUND = -1;
 
-    private record Held(GroupExchange exchange, GroupReply reply, long bytes, long endOffset, long round, long deadlineNs) {}
+    private record Held(
+            GroupExchange exchange, GroupReply reply, long bytes, long endOffset, long round, long deadlineNs) {}
 
     private final GroupService.Shared shared;
     private final LaneContext context;
@@ -154,7 +155,8 @@ final class GroupPartition {
             heldBytes += bytes;
             // A leader can be replaced while its lease is valid, and would then return outdated offsets.
             long round = exchange.request instanceof GroupRequest.FetchOffsets ? replica.startRound() : NO_ROUND;
-            held.add(new Held(exchange, reply, bytes, replica.logEndOffset(), round, clock.getAsLong() + COMMIT_TIMEOUT_NS));
+            held.add(new Held(
+                    exchange, reply, bytes, replica.logEndOffset(), round, clock.getAsLong() + COMMIT_TIMEOUT_NS));
         }
     }
 

@@ -340,7 +340,8 @@ class TransactionsTest extends TransactionCase {
 
     @Test
     void shouldRejectThePositionsOfAConsumerThatCommitsAutomatically() {
-        try (Consumer consumer = client.consumer(committed().groupId("g").enableAutoCommit(true).build())) {
+        try (Consumer consumer =
+                client.consumer(committed().groupId("g").enableAutoCommit(true).build())) {
             assertThrows(IllegalStateException.class, consumer::groupPositions);
         }
     }

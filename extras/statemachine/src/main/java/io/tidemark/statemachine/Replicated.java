@@ -144,7 +144,8 @@ public final class Replicated<C, R> implements AutoCloseable {
     public CompletableFuture<Void> upgrade(int version) {
         if (version < 1 || version > host.machine.logicVersion()) {
             throw new IllegalArgumentException("the machine does not have this version: version=" + version
-                    + ", logicVersion=" + host.machine.logicVersion() + "; versions start at 1, and the newer code must be deployed first");
+                    + ", logicVersion=" + host.machine.logicVersion()
+                    + "; versions start at 1, and the newer code must be deployed first");
         }
         return host.upgrade(version).thenApply(none -> null);
     }

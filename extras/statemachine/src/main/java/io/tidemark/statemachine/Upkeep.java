@@ -56,7 +56,9 @@ final class Upkeep {
 
     private String describeDivergence() {
         return "this host's results differ from those in the log, so it writes no snapshot: belowOffset="
-                + results.divergedBelow() + "; restart it with an empty state and the code that gave the recorded results," + " make apply() deterministic, and change its logic only through upgrade()";
+                + results.divergedBelow()
+                + "; restart it with an empty state and the code that gave the recorded results,"
+                + " make apply() deterministic, and change its logic only through upgrade()";
     }
 
     void requireAgreement() {

@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.consumer;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
@@ -26,6 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -251,8 +251,9 @@ final class ConsumerGroup {
     /** After a rewind they name the earlier generation, so a transaction with the earlier records cannot commit. */
     GroupPositions positions() {
         if (config.enableAutoCommit()) {
-            throw new IllegalStateException("automatic commits would include the records of an aborted transaction: group="
-                    + requests.group() + "; turn enableAutoCommit off");
+            throw new IllegalStateException(
+                    "automatic commits would include the records of an aborted transaction: group=" + requests.group()
+                            + "; turn enableAutoCommit off");
         }
         final Map<TopicPartition, OffsetAndMetadata> offsets = assignment.positions();
         final Map<TopicPartition, UUID> topicIds = new HashMap<>();

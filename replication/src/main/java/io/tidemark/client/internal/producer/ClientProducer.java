@@ -451,9 +451,10 @@ final class ClientProducer implements Producer {
         Objects.requireNonNull(topic, "topic");
         final long size = (long) keyLength + valueLength + headersBytes;
         if (size > BatchLimit.HIGHEST_BYTES) {
-            throw notSent(new IllegalArgumentException("record too large for any broker: topic=" + topic + ", sizeBytes=" + size
-                    + ", batchBytesMax=" + pool.sizes().brokerLimitBytes() + ", highestBatchBytesMax="
-                    + BatchLimit.HIGHEST_BYTES + "; send less in one record"));
+            throw notSent(new IllegalArgumentException(
+                    "record too large for any broker: topic=" + topic + ", sizeBytes=" + size
+                            + ", batchBytesMax=" + pool.sizes().brokerLimitBytes() + ", highestBatchBytesMax="
+                            + BatchLimit.HIGHEST_BYTES + "; send less in one record"));
         }
         return keyLength + valueLength + headersBytes;
     }
@@ -474,7 +475,8 @@ final class ClientProducer implements Producer {
         return transactions == null ? e : transactions.onThrown(e);
     }
 
-    private @Nullable PartitionQueue findQueue(String topic, long partition, @Nullable Object key, long keyHash, int bytes, OffsetCallback callback) {
+    private @Nullable PartitionQueue findQueue(
+            String topic, long partition, @Nullable Object key, long keyHash, int bytes, OffsetCallback callback) {
         TopicQueues queues = topics.get(topic);
         final int needed = (int) Math.max(0, partition);
         if (queues == null || needed >= queues.partitionCount(metadata.view())) {
@@ -540,11 +542,12 @@ final class ClientProducer implements Producer {
         }
         checkOpen();
         agent.metrics().onSendFailed(1);
-        throw notSent(new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
-                + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
-                + config.blockTimeout() + "; send more slowly, or raise " + pool.limitName()
-                + metadata.view().offlineClause(queue.topic(), queue.partition())
-                + agent.cluster().warning()));
+        throw notSent(
+                new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
+                        + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
+                        + config.blockTimeout() + "; send more slowly, or raise " + pool.limitName()
+                        + metadata.view().offlineClause(queue.topic(), queue.partition())
+                        + agent.cluster().warning()));
     }
 
     /** The senders of a partition wait in order, and only the first waits at the pool. Returns null on timeout. */
@@ -657,12 +660,6 @@ final class ClientProducer implements Producer {
         flushes.await(queues, agent, finished);
     }
 
-    private List<PartitionQueue> allQueues() {
-        final List<PartitionQueue> all = new ArrayList<>();
-        topics.values().forEach(queues -> queues.addTo(all));
-        return all;
-    }
-
     @Override
     public void close() {
         if (ended == null && agent.isOwnThread()) {
@@ -719,7 +716,8 @@ final class ClientProducer implements Producer {
     private boolean isFlushed() {
         return deferred.isEmpty()
                 && conditional.isIdle()
-                && allQueues().stream().allMatch(queue -> queue.completedCount() == queue.appendedCount());
+                && TopicQueues.allOf(topics.values()).stream()
+                        .allMatch(queue -> queue.completedCount() == queue.appendedCount());
     }
 
     /** Fails all incomplete sends. Can be repeated. Client thread only. */
@@ -729,7 +727,7 @@ final class ClientProducer implements Producer {
         ended = failure;
         // First, so that a queue that a concurrent send creates from now on gets no batch.
         pool.close();
-        sender.failAll(allQueues(), failure);
+        sender.failAll(TopicQueues.allOf(topics.values()), failure);
         deferred.failAll(failure);
         conditional.failAll(failure);
         if (transactions != null) {

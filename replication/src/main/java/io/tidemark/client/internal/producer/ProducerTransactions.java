@@ -172,7 +172,10 @@ public final class ProducerTransactions {
 
     /** Makes the transaction fail, because a call that should have added to it throws this. Thread-safe. */
     RuntimeException onThrown(RuntimeException e) {
-        onSendFailed(e instanceof TidemarkException known ? known : new TidemarkException(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()), e));
+        onSendFailed(
+                e instanceof TidemarkException known
+                        ? known
+                        : new TidemarkException(ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()), e));
         return e;
     }
 
@@ -463,7 +466,8 @@ public final class ProducerTransactions {
             case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, FENCED_INSTANCE_ID ->
                 new CommitFailedException(
                         reply.code(),
-                        "the consumer has lost the assignment under which it read the records: code=" + reply.code() + "; abort the transaction, and call seekToCommitted",
+                        "the consumer has lost the assignment under which it read the records: code=" + reply.code()
+                                + "; abort the transaction, and call seekToCommitted",
                         false);
             default -> new TidemarkException(reply.code(), text, null);
         };

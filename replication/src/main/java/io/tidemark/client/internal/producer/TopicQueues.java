@@ -6,6 +6,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.log.BatchBuilder;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -212,5 +213,11 @@ final class TopicQueues {
                 busy.add(queue);
             }
         }
+    }
+
+    static List<PartitionQueue> allOf(Collection<TopicQueues> topics) {
+        final List<PartitionQueue> all = new ArrayList<>();
+        topics.forEach(queues -> queues.addTo(all));
+        return all;
     }
 }
