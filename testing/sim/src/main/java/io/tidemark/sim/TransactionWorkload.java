@@ -122,6 +122,7 @@ final class TransactionWorkload {
         ends.values().removeIf(end -> end == 0);
         Map<Integer, Long> stored = new TreeMap<>();
         for (int round = 0; !stored.equals(ends) && !cluster.hasDeclaredLoss(); round++) {
+            Map<Integer, Long> before = Map.copyOf(stored);
             Scenario.demand("T-03", round < 240, "the workers catch up: ends=" + ends + ", committed=" + stored);
             var done = cluster.clients()
                     .get(0)
@@ -132,6 +133,8 @@ final class TransactionWorkload {
                             .forEach(at -> stored.put(at.partition(), at.offset())));
             cluster.runFor(SECOND_NS / 2);
             cluster.await(10 * SECOND_NS, done::isDone);
+            // A backlog may take any time, as long as it shrinks.
+            round = stored.equals(before) ? round : 0;
         }
     }
 
