@@ -1,11 +1,11 @@
 package io.tidemark.sim;
 
-import java.util.ArrayList;
-import java.util.List;
-import org.junit.jupiter.api.Test;
 import static io.tidemark.sim.TransactionWorkload.TABLE;
 import static io.tidemark.sim.TransactionWorkload.output;
 
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link TransactionScenarios} that no mutant needs. */
@@ -38,7 +38,8 @@ final class TransactionScenariosTest {
         script.begin(output(0), TABLE);
         script.fill();
         List<Integer> others = new ArrayList<>(List.of(1, 2, 3, 4));
-        others.removeAll(scenario.cluster.oracle().admin().stateOf(TABLE.topic(), 0).assignment());
+        others.removeAll(
+                scenario.cluster.oracle().admin().stateOf(TABLE.topic(), 0).assignment());
 
         script.await(scenario.client.client().reassign(TABLE.topic(), 0, others));
         scenario.await("the new leader", () -> others.contains(script.workload.leaderOf(TABLE).id));
