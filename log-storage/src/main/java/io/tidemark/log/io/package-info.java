@@ -1,6 +1,6 @@
 /**
- * The file system abstraction used by the log. {@code SystemFileSystem} is the real implementation; tests substitute
- * one that injects faults. Types are thread-safe unless stated otherwise.
+ * The file system and the object store that a log uses. {@code SystemFileSystem} and {@code DirectoryObjectStore} are
+ * real implementations; tests substitute ones that inject faults. Types are thread-safe unless stated otherwise.
  */
 @NullMarked
 package io.tidemark.log.io;
