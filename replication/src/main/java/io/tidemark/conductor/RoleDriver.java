@@ -437,6 +437,11 @@ final class RoleDriver {
     }
 
     private void sendRole(Slot slot) {
+        if (slot.handle != null) {
+            // The lane reads its sockets before its commands, and must not acknowledge what the next leader will lack.
+            PartitionState known = slot.partition.state();
+            slot.handle.settings().onRole(known.leaderEpoch(), known.leader().equals(self));
+        }
         if (slot.isRoleQueued) {
             return;
         }

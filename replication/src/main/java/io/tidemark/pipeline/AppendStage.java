@@ -218,6 +218,9 @@ final class AppendStage {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (partition.appendRole != PartitionRole.LEADER) {
             event.fail(ErrorCode.NOT_LEADER, null);
+        } else if (event.acks != ACKS_ALL && partition.handle.settings().isReplaced(state.leaderEpoch())) {
+            // The request overtook the role change. With acks ALL, that change fails it unless it has committed.
+            event.fail(ErrorCode.NOT_LEADER, null);
         } else if (event.leaderEpoch != ANY_EPOCH
                 && !KafkaAppend.isMarker(event.leaderEpoch)
                 && event.leaderEpoch < state.leaderEpoch()) {

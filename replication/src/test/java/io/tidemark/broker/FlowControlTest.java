@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import static java.util.concurrent.CompletableFuture.runAsync;
+import static java.util.concurrent.CompletableFuture.supplyAsync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,9 +12,12 @@ import io.tidemark.client.Client;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.coordination.CoordinationConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -69,6 +74,7 @@ class FlowControlTest {
                 int leader = cluster.state(TOPIC, 0).leader().broker();
                 producer.send(TOPIC, 0, null, new byte[1]).join();
                 Cluster.await("replication", () -> appended(cluster.broker(3 - leader)) == 1);
+                cluster.awaitLeaderships(1);
                 try (Client other = Client.connect(cluster.addresses())) {
                     other.admin().reassign(List.of(new PartitionMove(TOPIC, 0, List.of(3 - leader))));
                 }
@@ -81,6 +87,50 @@ class FlowControlTest {
                 assertEquals(1 + RECORDS, appended(cluster.broker(3 - leader)));
             }
         }
+    }
+
+    // A duty cycle runs the lane before the conductor, and a lane reads its sockets before its commands. Between two
+    // cycles, records can therefore get ahead of a role change that the broker has already reported.
+    @Test
+    void shouldNotAcknowledgeRecordsThatOvertakeTheEndOfALeadership() {
+        try (Cluster cluster = new Cluster(root);
+                Broker former = Broker.start(
+                        cluster.config(1).threading(ThreadingMode.INVOKER).build(),
+                        cluster.store().connect(CoordinationConfig.defaults()));
+                Client client = invokeUntil(former, supplyAsync(() -> Client.connect(former.address())));
+                Producer producer =
+                        client.producer(ProducerConfig.builder().acks(Acks.NONE).build())) {
+            invokeUntil(former, runAsync(() -> {
+                client.admin().createTopic(TOPIC, 1, 1);
+                cluster.start(2);
+                producer.send(TOPIC, 0, null, new byte[1]).join();
+            }));
+            assertEquals(1, former.leaderships().size());
+            CompletableFuture<?> reassigned = runAsync(() ->
+                    cluster.broker(2).client().admin().reassign(List.of(new PartitionMove(TOPIC, 0, List.of(2)))));
+            invokeUntil(former, "the move", () -> former.leaderships().isEmpty());
+
+            // The first record is in the socket by the time that the second is sent.
+            producer.send(TOPIC, 0, null, new byte[1]).join();
+            producer.send(TOPIC, 0, null, new byte[1]).join();
+            invokeUntil(former, runAsync(producer::flush));
+            invokeUntil(former, reassigned);
+
+            assertEquals(3, appended(cluster.broker(2)));
+            assertEquals(1, appended(former));
+        }
+    }
+
+    private static <T> T invokeUntil(Broker broker, CompletableFuture<T> call) {
+        invokeUntil(broker, "the call returns", call::isDone);
+        return call.join();
+    }
+
+    private static void invokeUntil(Broker broker, String what, BooleanSupplier condition) {
+        Cluster.await(what, () -> {
+            broker.invoke();
+            return condition.getAsBoolean();
+        });
     }
 
     @Test
