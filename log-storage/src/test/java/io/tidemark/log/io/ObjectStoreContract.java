@@ -30,17 +30,22 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What every {@link ObjectStore} must do. */
 public abstract class ObjectStoreContract {
-    private static final int WRITERS = 4;
-
     protected ObjectStore store;
 
     /** Returns a new client of this test's location, which is empty when the test begins. */
     protected abstract ObjectStore newClient() throws IOException;
+
+    /** Returns how many writers compete. */
+    protected int writers() {
+        return 4;
+    }
 
     /** Returns how often concurrent writers compete. */
     protected int rounds() {
@@ -336,12 +341,14 @@ public abstract class ObjectStoreContract {
         replace("key", null, bytes(0));
     }
 
+    /** It mostly waits on a server, so other tests run beside it in a module that allows that. */
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void shouldLetOneOfConcurrentWritersWin() throws Exception {
         final List<ObjectStore> clients = new ArrayList<>();
-        final ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
+        final ExecutorService threads = Executors.newFixedThreadPool(writers());
         try {
-            for (int i = 0; i < WRITERS; i++) {
+            for (int i = 0; i < writers(); i++) {
                 clients.add(newClient());
             }
             for (int round = 0; round < rounds(); round++) {
@@ -359,7 +366,7 @@ public abstract class ObjectStoreContract {
     /** Returns the version that the winner wrote. */
     private String compete(ExecutorService threads, List<ObjectStore> clients, String key, String version)
             throws Exception {
-        final CyclicBarrier start = new CyclicBarrier(WRITERS);
+        final CyclicBarrier start = new CyclicBarrier(writers());
         final List<Callable<String>> writers = new ArrayList<>();
         for (final ObjectStore client : clients) {
             final byte[] bytes = (writers.size() + " after " + version).getBytes(UTF_8);
@@ -373,7 +380,7 @@ public abstract class ObjectStoreContract {
         assertNotNull(found, key);
         assertNotEquals(version, found.version(), key);
         final int winner = found.bytes()[0] - '0';
-        for (int i = 0; i < WRITERS; i++) {
+        for (int i = 0; i < writers(); i++) {
             final String result = results.get(i).get();
             if (i != winner) {
                 assertNull(result, "several writers won: key=" + key);
