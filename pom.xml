@@ -42,6 +42,7 @@
     <!-- Optional libraries. -->
     <module>extras/kafka</module>
     <module>extras/micrometer</module>
+    <module>extras/remote-s3</module>
     <module>extras/junit</module>
     <module>extras/statemachine</module>
     <module>extras/spring-boot-starter</module>
@@ -180,6 +181,17 @@
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-kafka</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-remote-s3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-remote-s3</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>

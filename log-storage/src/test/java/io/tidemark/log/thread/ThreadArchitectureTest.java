@@ -33,6 +33,7 @@ class ThreadArchitectureTest {
                 "extras/kafka",
                 "extras/junit",
                 "extras/micrometer",
+                "extras/remote-s3",
                 "extras/spring-boot-starter",
                 "extras/statemachine"
             })

@@ -1,0 +1,5 @@
+/** An object store in Amazon S3 or a compatible server. */
+@NullMarked
+package io.tidemark.remote.s3;
+
+import org.jspecify.annotations.NullMarked;

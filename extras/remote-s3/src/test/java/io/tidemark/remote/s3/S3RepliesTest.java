@@ -1,0 +1,371 @@
+package io.tidemark.remote.s3;
+
+import static io.tidemark.remote.s3.ScriptedServer.error;
+import static io.tidemark.remote.s3.ScriptedServer.reply;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.tidemark.coordination.Await;
+import io.tidemark.coordination.SecretLeaks;
+import io.tidemark.log.io.ObjectStore;
+import io.tidemark.remote.s3.host.Zeros;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** The store against unusual replies and faults. The timeout is below the store's, so that no test passes by that. */
+@Timeout(25)
+class S3RepliesTest {
+    private static final byte[] ONE = {1};
+
+    private ScriptedServer server;
+    private ObjectStore store;
+
+    @BeforeEach
+    void start() throws IOException {
+        SeaweedFs.useDummyCredentials();
+        // Saves the pauses between attempts.
+        System.setProperty("aws.maxAttempts", "1");
+        server = new ScriptedServer();
+        store = S3ObjectStore.open(server.location(""));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        System.clearProperty("aws.maxAttempts");
+        store.close();
+        server.close();
+    }
+
+    private void reopen(int attempts, Duration timeout) throws IOException {
+        store.close();
+        System.setProperty("aws.maxAttempts", Integer.toString(attempts));
+        store = S3ObjectStore.open(server.location(""), timeout);
+    }
+
+    static List<Executable> everyCall(ObjectStore store) {
+        return List.of(
+                () -> store.put("key", 1, Zeros::new),
+                () -> store.replace("key", null, ONE),
+                () -> store.replace("key", "\"1\"", ONE),
+                () -> store.get("key", 1),
+                () -> store.read("key", 0, 1),
+                () -> store.list("d/", "", 1),
+                () -> store.delete("key"));
+    }
+
+    static void assertFails(String text, Executable call) {
+        final IOException thrown = assertThrows(IOException.class, call);
+        assertTrue(thrown.getMessage().contains(text), thrown::getMessage);
+    }
+
+    private String read(long position, long length) throws IOException {
+        try (InputStream in = store.read("key", position, length)) {
+            return new String(in.readAllBytes(), UTF_8);
+        }
+    }
+
+    @Test
+    void shouldSendConditionsAndNoChecksums() throws IOException {
+        assertEquals(List.of(), server.requests);
+
+        assertEquals("\"1\"", store.replace("d/key", null, ONE));
+        assertEquals("*", server.lastHeader("If-None-Match"));
+        store.replace("d/key", "\"1\"", ONE);
+        assertEquals("\"1\"", server.lastHeader("If-Match"));
+        assertNull(server.lastHeader("If-None-Match"));
+        store.put("d/key", 1, Zeros::new);
+        store.get("d/key", 1);
+
+        for (final var request : server.requests) {
+            assertEquals("/bucket/p/d/key", request.getRequestURI().toString());
+            final String names = request.getRequestHeaders().keySet().toString();
+            assertFalse(names.toLowerCase(Locale.ROOT).matches(".*(checksum|trailer).*"), names);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"412, PreconditionFailed", "409, ConditionalRequestConflict", "404, NoSuchKey", "404, ''"})
+    void shouldReturnNullForAFailedCondition(int status, String code) throws IOException {
+        server.failWith(status, code);
+
+        assertNull(store.replace("key", "\"1\"", ONE));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "404, NoSuchBucket, the bucket does not exist",
+        "403, AccessDenied, 'status=403, code=AccessDenied; check that the bucket exists'",
+        "501, NotImplemented, conditional writes",
+        "503, SlowDown, 'status=503, code=SlowDown'"
+    })
+    void shouldExplainAnError(int status, String code, String text) {
+        server.failWith(status, code);
+
+        everyCall(store).forEach(call -> assertFails(text, call));
+    }
+
+    @Test
+    void shouldNotTakeAnotherServerForAnEmptyStore() {
+        server.failWith(404, "");
+        assertFails("check the endpoint", () -> store.get("key", 1));
+        assertFails("check the endpoint", () -> store.read("key", 0, 1));
+        assertFails("check the endpoint", () -> store.replace("key", null, ONE));
+
+        server.handle(exchange -> reply(exchange, 200, "<html></html>"));
+        assertFails("no ETag", () -> store.get("key", 100));
+        assertFails("no ETag", () -> store.replace("key", null, ONE));
+        assertFails("no IsTruncated", () -> store.list("d/", "", 1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"403, InvalidAccessKeyId, 1", "400, " + SeaweedFs.ACCESS_KEY + ", 1", "500, InternalError, 2"})
+    void shouldHideCredentialsThatTheServerRepeats(int status, String code, int attempts) throws IOException {
+        reopen(attempts, OwnClient.TIMEOUT);
+        server.handle(exchange -> {
+            final String echo = server.lastHeader("Authorization");
+            reply(exchange, status, error(code, echo), "x-amz-request-id", echo);
+        });
+
+        try (SecretLeaks leaks = SecretLeaks.watch(SeaweedFs.ACCESS_KEY, SeaweedFs.SECRET_KEY)) {
+            // At DEBUG, the SDK and the HTTP client print requests and replies.
+            ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.INFO);
+            everyCall(store).forEach(call -> leaks.check(assertThrows(IOException.class, call)));
+            leaks.assertNone();
+        }
+        assertTrue(server.lastHeader("Authorization").contains(SeaweedFs.ACCESS_KEY));
+    }
+
+    @Test
+    void shouldSendTheContentAgainAfterAFaultOfTheServer() throws IOException {
+        reopen(2, OwnClient.TIMEOUT);
+        final CompletableFuture<String> second = new CompletableFuture<>();
+        server.handle(exchange -> {
+            if (server.requests.size() == 2) {
+                second.complete(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+            }
+            reply(exchange, second.isDone() ? 200 : 500, "");
+        });
+
+        store.put("key", 7, () -> new ByteArrayInputStream("payload".getBytes(UTF_8)));
+
+        assertTrue(Await.value(second).contains("payload"));
+    }
+
+    @Test
+    void shouldNotRepeatAContentThatFails() throws IOException {
+        reopen(3, OwnClient.TIMEOUT);
+        final AtomicInteger opened = new AtomicInteger();
+
+        assertFails(
+                "the disk fails",
+                () -> store.put("key", 1, () -> {
+                    opened.incrementAndGet();
+                    throw new IOException("the disk fails");
+                }));
+
+        assertEquals(1, opened.get());
+        assertTrue(server.requests.size() <= 1);
+    }
+
+    @Test
+    void shouldReturnOnlyTheRequestedRange() throws IOException {
+        server.handle(exchange -> reply(exchange, 200, "whole"));
+        assertEquals("wh", read(0, 2));
+        assertEquals("", read(5, 2));
+        assertFails("not the requested range", () -> read(1, 2));
+
+        server.handle(exchange -> reply(exchange, 206, "hole", "Content-Range", "bytes 1-4/5"));
+        assertEquals("ho", read(1, 2));
+        assertFails("not the requested range", () -> read(2, 2));
+
+        server.handle(exchange -> reply(exchange, 206, "ho", "Content-Range", "bytes 1-4/5"));
+        assertFails("ends early", () -> read(1, 4));
+    }
+
+    @Test
+    void shouldThrowIfATransferBreaks() {
+        server.handle(exchange -> {
+            exchange.getResponseHeaders().add("ETag", "\"1\"");
+            exchange.sendResponseHeaders(200, 100);
+            exchange.getResponseBody().write(new byte[50]);
+            exchange.getResponseBody().flush();
+            throw new IOException("makes the server close the connection");
+        });
+
+        assertFails("the connection to the S3 server failed", () -> read(0, 100));
+        assertFails("the connection to the S3 server failed", () -> store.get("key", 100));
+    }
+
+    private void stallAfterOneByte() {
+        server.handle(exchange -> {
+            exchange.sendResponseHeaders(200, 100);
+            exchange.getResponseBody().write(1);
+            exchange.getResponseBody().flush();
+            server.stall();
+        });
+    }
+
+    @Test
+    void shouldNotWaitForTheRestOfAResponse() throws IOException {
+        stallAfterOneByte();
+
+        for (int i = 0; i <= OwnClient.CONNECTIONS_MAX; i++) {
+            try (InputStream in = store.read("key", 0, 100)) {
+                assertEquals(1, in.read());
+            }
+        }
+        assertEquals("\1", read(0, 1));
+        assertFails("too large", () -> store.get("key", 99));
+    }
+
+    @Test
+    void shouldUseAConnectionAgainAfterAWholeRange() throws IOException {
+        server.handle(exchange -> reply(exchange, 206, "ho", "Content-Range", "bytes 1-2/5"));
+
+        read(1, 2);
+        read(1, 2);
+
+        assertEquals(
+                server.requests.get(0).getRemoteAddress(),
+                server.requests.get(1).getRemoteAddress());
+    }
+
+    /** Returns a call that blocks in this phase. */
+    private Executable stalledIn(String phase) {
+        if (phase.equals("download")) {
+            stallAfterOneByte();
+        } else {
+            server.handle(exchange -> server.stall());
+        }
+        return phase.equals("upload") ? () -> store.put("key", 1L << 30, Zeros::new) : () -> read(0, 100);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"upload", "reply", "download"})
+    void shouldEndACallThatMakesNoProgress(String phase) throws IOException {
+        reopen(1, Duration.ofMillis(300));
+
+        final IOException thrown = assertThrows(IOException.class, stalledIn(phase));
+
+        assertInstanceOf(SocketTimeoutException.class, thrown.getCause(), thrown::toString);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"upload, true", "reply, true", "download, true", "upload, false", "download, false"})
+    void shouldEndABlockedCallOnAnInterruptOrAClose(String phase, boolean interrupts) throws IOException {
+        reopen(3, OwnClient.TIMEOUT);
+        final Executable call = stalledIn(phase);
+        final CompletableFuture<Boolean> keepsFlag = new CompletableFuture<>();
+        final Thread caller = new Thread(() -> {
+            try {
+                final Class<? extends IOException> type = interrupts ? InterruptedIOException.class : IOException.class;
+                assertThrows(type, call);
+                keepsFlag.complete(Thread.interrupted());
+            } catch (final AssertionError e) {
+                keepsFlag.completeExceptionally(e);
+            }
+        });
+        caller.start();
+        final String frames = phase.equals("download") ? ".*Net.poll.*Download.read.*" : ".*Net.poll.*";
+        Await.until(
+                () -> "the call blocks",
+                () -> !server.requests.isEmpty()
+                        && List.of(caller.getStackTrace()).toString().matches(frames + "|.*SocketDispatcher.write.*"));
+
+        if (interrupts) {
+            caller.interrupt();
+        } else {
+            store.close();
+        }
+
+        assertEquals(interrupts, Await.value(keepsFlag));
+    }
+
+    @Test
+    void shouldEndItsThreadOnClose() throws IOException {
+        store.put("key", 1, Zeros::new);
+
+        store.close();
+
+        Await.until(
+                () -> "no thread of the store is left",
+                () -> Thread.getAllStackTraces().keySet().stream()
+                        .noneMatch(thread -> thread.getName().startsWith("tidemark-s3")));
+    }
+
+    private static String page(boolean isTruncated, String... keys) {
+        final StringBuilder page = new StringBuilder("<ListBucketResult><IsTruncated>" + isTruncated
+                + "</IsTruncated><NextContinuationToken>next</NextContinuationToken>");
+        for (final String key : keys) {
+            page.append("<Contents><Key>").append(key).append("</Key></Contents>");
+        }
+        return page + "</ListBucketResult>";
+    }
+
+    @Test
+    void shouldListPastPagesWithoutKeys() throws IOException {
+        final List<String> pages = List.of(page(true), page(true, "p/d/", "p/d/README"), page(false, "p/d/a", "p/d/b"));
+        server.handle(exchange -> reply(exchange, 200, pages.get(server.requests.size() - 1)));
+
+        assertEquals(List.of("d/a"), store.list("d/", "", 1));
+
+        assertTrue(server.requests.get(2).getRequestURI().getQuery().contains("continuation-token=next"));
+    }
+
+    @Test
+    void shouldRejectAnUnorderedListing() {
+        server.handle(exchange -> reply(exchange, 200, page(false, "p/d/b", "p/d/a")));
+        assertFails("ascending order", () -> store.list("d/", "", 1));
+    }
+
+    @Test
+    @Timeout(120)
+    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    void shouldRejectAnEndlessListing() {
+        server.handle(exchange -> reply(exchange, 200, page(true)));
+        assertFails("has no key", () -> store.list("d/", "", 1));
+        assertEquals(S3ObjectStore.PAGES_MAX, server.requests.size());
+    }
+
+    @Test
+    void shouldSendNothingForInvalidArgumentsOrAfterClose() throws IOException {
+        for (final String key : List.of("", "../key", "/key", "d//key", "d/", "Key")) {
+            assertThrows(IllegalArgumentException.class, () -> store.get(key, 1));
+        }
+        assertThrows(IllegalArgumentException.class, () -> store.put("key", -1, Zeros::new));
+        assertThrows(IllegalArgumentException.class, () -> store.read("key", -1, 1));
+        assertThrows(IllegalArgumentException.class, () -> store.read("key", 0, 0));
+        assertThrows(IllegalArgumentException.class, () -> store.list("d", "", 1));
+        assertThrows(IllegalArgumentException.class, () -> store.list("d/", "", 0));
+
+        store.close();
+
+        everyCall(store).forEach(call -> assertFails("the store is closed", call));
+        assertEquals(List.of(), server.requests);
+    }
+}
