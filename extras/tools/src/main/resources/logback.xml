@@ -15,6 +15,9 @@
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc.netty.shaded" level="WARN"/>
   <logger name="io.tidemark.shaded" level="WARN"/>
+  <!-- At DEBUG, these print the headers of S3 requests, with the access key id and the session token. -->
+  <logger name="software.amazon.awssdk" level="WARN"/>
+  <logger name="org.apache.hc" level="WARN"/>
   <!-- Simulated brokers report injected faults all the time. They log only in a traced run. -->
   <turboFilter class="ch.qos.logback.classic.turbo.MDCFilter">
     <MDCKey>simulated</MDCKey>

@@ -34,6 +34,7 @@ class LauncherTest {
             "coordination-etcd",
             "replication",
             "extras/kafka",
+            "extras/remote-s3",
             "extras/statemachine",
             "testing/sim",
             "extras/tools");

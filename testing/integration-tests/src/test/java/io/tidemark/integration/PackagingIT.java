@@ -308,6 +308,44 @@ final class PackagingIT {
         }
     }
 
+    /** Opening a store sends no request. */
+    @Test
+    void shouldOpenAnS3LocationWithTheJarsOfTheCli() throws Exception {
+        Path lib = cli.toRealPath().resolveSibling("../lib");
+        Path program = Files.writeString(directory.resolve("Open.java"), """
+                import io.tidemark.log.io.ObjectStore;
+
+                class Open {
+                    public static void main(String[] arguments) {
+                        for (var provider : java.util.ServiceLoader.load(ObjectStore.Provider.class)) {
+                            System.out.println("opened " + provider.open(java.net.URI.create(arguments[0])).location());
+                        }
+                    }
+                }
+                """);
+        String location = "s3://bucket/a?endpoint=http://127.0.0.1:" + FreePorts.next() + "&region=local";
+
+        String output = run(List.of(
+                JDK + "/bin/java",
+                "-XX:TieredStopAtLevel=1",
+                "-Daws.disableEc2Metadata=true",
+                "-Daws.configFile=absent",
+                "-Daws.sharedCredentialsFile=absent",
+                "-cp",
+                lib + "/*",
+                program.toString(),
+                location));
+
+        assertTrue(output.contains("opened " + location), output);
+        try (Stream<Path> jars = Files.list(lib)) {
+            assertEquals(
+                    List.of(),
+                    jars.map(jar -> jar.getFileName().toString())
+                            .filter(name -> name.matches("(netty-nio|apache|url-connection|aws-crt)-client-.*"))
+                            .toList());
+        }
+    }
+
     private static ZipFile jar(String module, String suffix) throws IOException {
         return new ZipFile("../../" + module + "/target/tidemark-" + module + "-" + VERSION + suffix + ".jar");
     }
