@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.clean.LogRetention;
 import io.tidemark.log.core.DurableFutures;
+import io.tidemark.log.core.LogArchive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.WaitingAppends;
 import io.tidemark.log.format.BatchDescriptor;
@@ -28,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
@@ -221,6 +223,22 @@ public final class Log implements AutoCloseable {
         return StoreSalvage.run(new SystemFileSystem(), dir, false, progress);
     }
 
+    /**
+     * Restores a log from its archive into an empty directory, with its settings and reader positions. Open it
+     * afterwards as usual: it reads old records from the archive, and continues to upload there. Only a compacted log
+     * is downloaded first. The log that wrote the archive is {@linkplain WriterFencedException fenced}; for a copy that
+     * leaves it alone, and for progress, see {@link RemoteLog}.
+     *
+     * @param location what the log passed to {@link LogConfig.Builder#remote(String)}
+     * @throws RemoteStoreException if the store cannot be reached or has no archive at the location
+     * @throws IllegalArgumentException if the directory has a log with records
+     */
+    public static RemoteSummary restore(String location, Path dir) {
+        try (RemoteLog remote = RemoteLog.open(location)) {
+            return remote.restore(dir);
+        }
+    }
+
     void openPositions() {
         positions = new LogPositions(core.owners(), core);
         lowerPositions();
@@ -274,7 +292,7 @@ public final class Log implements AutoCloseable {
 
     /** Returns the first retained offset, or the log end offset if the log is empty. */
     public long logStartOffset() {
-        return segments.view().startOffset();
+        return segments.startOffset();
     }
 
     /** Returns the next offset to be written. */
@@ -626,8 +644,52 @@ public final class Log implements AutoCloseable {
             throw new IllegalStateException("compaction is not enabled: log=" + partition()
                     + "; open it with cleanupPolicy(CleanupPolicy.COMPACT)");
         }
+        if (core.archive() != null) {
+            uploadForCompaction();
+        }
         store.cycles().compact(core);
+        Optional.ofNullable(core.archive()).ifPresent(LogArchive::wake);
         return cleanedOffset();
+    }
+
+    private void uploadForCompaction() {
+        try {
+            archive().upload(LogConfig.FOREVER, true);
+        } catch (final InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new RemoteStoreException("interrupted during the upload before a compaction: log=" + partition(), e);
+        }
+    }
+
+    /**
+     * Flushes the log and waits until its archive has every record, position and setting so far. Thread-safe.
+     *
+     * @return the restore point, which is at least the log end at the call
+     * @throws RemoteStoreException after the timeout; the upload continues in the background
+     * @throws WriterFencedException if the archive belongs to another log or contradicts this one
+     * @throws IllegalStateException if the log has no archive; see {@link LogConfig.Builder#remote(String)}
+     */
+    public long upload(Duration timeout) throws InterruptedException {
+        Headroom.requireStack();
+        return archive().upload(Objects.requireNonNull(timeout, "timeout"), false);
+    }
+
+    /**
+     * Returns the restore point, the lag and the last error of the uploads. Does not wait for the store. Thread-safe.
+     *
+     * @throws IllegalStateException if the log has no archive
+     */
+    public RemoteStatus remoteStatus() {
+        return archive().status();
+    }
+
+    private LogArchive archive() {
+        final LogArchive archive = core.archive();
+        if (archive == null) {
+            throw new IllegalStateException(
+                    "the log has no archive: log=" + partition() + "; open it with LogConfig.Builder.remote");
+        }
+        return archive;
     }
 
     /**

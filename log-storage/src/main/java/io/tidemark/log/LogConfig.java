@@ -1,6 +1,8 @@
 package io.tidemark.log;
 
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.internal.StoreLocation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -13,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * The configuration of one log. Validation reports all invalid settings together.
  *
  * <p>A log stores the settings that decide what it deletes: {@code cleanupPolicy}, {@code retentionAge}, {@code
- * retentionBytes}, {@code tombstoneRetention}, {@code dirtyRatioMin} and both compaction lags. For each of these that a
- * configuration does not set explicitly, an existing log keeps its stored value. {@link Log#config()} has the result.
+ * retentionBytes}, {@code tombstoneRetention}, {@code dirtyRatioMin}, both compaction lags and those of {@code remote}.
+ * For each of these that a configuration does not set explicitly, an existing log keeps its stored value. {@link
+ * Log#config()} has the result.
  *
  * @param segmentBytes maximum segment size, {@value #SEGMENT_BYTES_MIN} to {@value #SEGMENT_BYTES_MAX}; default 1 GiB;
  *     applies to new segments. Smaller segments give finer retention and shorter recovery, but more files. A segment
@@ -53,6 +56,7 @@ import org.jspecify.annotations.Nullable;
  * @param explicitSettings the names of the stored settings that were set, in a builder or as constructor arguments.
  *     {@link #equals} ignores it.
  * @param onCorruption what an open does about corruption; a broker's replica ignores it
+ * @param remote the archive of a standalone log; default {@link RemoteConfig#OFF}
  */
 public record LogConfig(
         int segmentBytes,
@@ -74,7 +78,8 @@ public record LogConfig(
         Duration compactionLagMin,
         Duration compactionLagMax,
         Set<String> explicitSettings,
-        OnCorruption onCorruption) {
+        OnCorruption onCorruption,
+        RemoteConfig remote) {
     /** An unlimited duration. */
     public static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
     /** An unlimited size or count. */
@@ -100,6 +105,13 @@ public record LogConfig(
             "dirtyRatioMin",
             "compactionLagMin",
             "compactionLagMax");
+    private static final Set<String> STORED_REMOTE = Set.of(
+            "remote",
+            "localRetentionAge",
+            "localRetentionBytes",
+            "uploadInterval",
+            "remoteCacheBytes",
+            "remoteTimeout");
 
     /**
      * Checks all settings.
@@ -139,8 +151,13 @@ public record LogConfig(
             problems.add("extentBytes=" + extentBytes + " is not a multiple of " + EXTENT_BYTES_MIN);
         }
         explicitSettings = Set.copyOf(explicitSettings);
-        if (!STORED.containsAll(explicitSettings)) {
-            problems.add("explicitSettings=" + explicitSettings + " has a name that is not in " + STORED);
+        if (!explicitSettings.stream().allMatch(name -> STORED.contains(name) || STORED_REMOTE.contains(name))) {
+            problems.add("explicitSettings=" + explicitSettings + " has a name that is not in " + STORED + " or "
+                    + STORED_REMOTE);
+        }
+        if (remote.limitsLocalRetention() && cleanupPolicy.compacts()) {
+            problems.add(
+                    "a compacted log stays wholly local, so it cannot have localRetentionAge or localRetentionBytes");
         }
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
@@ -267,16 +284,17 @@ public record LogConfig(
                 compactionLagMin,
                 compactionLagMax,
                 explicitSettings,
-                OnCorruption.FAIL);
+                OnCorruption.FAIL,
+                RemoteConfig.OFF);
     }
 
-    private static void check(List<String> problems, String name, long value, long minimum, long maximum) {
+    static void check(List<String> problems, String name, long value, long minimum, long maximum) {
         if (value < minimum || value > maximum) {
             problems.add(name + "=" + value + " is outside " + minimum + " to " + maximum);
         }
     }
 
-    private static void check(List<String> problems, String name, Duration value, Duration minimum) {
+    static void check(List<String> problems, String name, Duration value, Duration minimum) {
         if (value.compareTo(minimum) < 0 || value.compareTo(FOREVER) > 0) {
             problems.add(name + "=" + value + " is outside " + minimum + " to " + FOREVER);
         }
@@ -312,7 +330,8 @@ public record LogConfig(
                 dirtyRatioMin,
                 compactionLagMin,
                 compactionLagMax,
-                onCorruption);
+                onCorruption,
+                remote);
     }
 
     /** Returns the defaults. */
@@ -351,7 +370,9 @@ public record LogConfig(
                 .compactionLagMin(compactionLagMin)
                 .compactionLagMax(compactionLagMax)
                 .onCorruption(onCorruption);
-        builder.explicit.retainAll(explicitSettings);
+        builder.copy(remote);
+        builder.explicit.clear();
+        builder.explicit.addAll(explicitSettings);
         return builder;
     }
 
@@ -377,9 +398,26 @@ public record LogConfig(
         private Duration compactionLagMax = FOREVER;
 
         private OnCorruption onCorruption = OnCorruption.FAIL;
+        private String location = "";
+        private @Nullable ObjectStore store;
+        private Duration localRetentionAge = RemoteConfig.OFF.localRetentionAge();
+        private long localRetentionBytes = RemoteConfig.OFF.localRetentionBytes();
+        private Duration uploadInterval = RemoteConfig.OFF.uploadInterval();
+        private long remoteCacheBytes = RemoteConfig.OFF.remoteCacheBytes();
+        private Duration remoteTimeout = RemoteConfig.OFF.remoteTimeout();
         private final Set<String> explicit = new HashSet<>();
 
         private Builder() {}
+
+        private void copy(RemoteConfig remote) {
+            location = remote.location();
+            store = remote.store();
+            localRetentionAge = remote.localRetentionAge();
+            localRetentionBytes = remote.localRetentionBytes();
+            uploadInterval = remote.uploadInterval();
+            remoteCacheBytes = remote.remoteCacheBytes();
+            remoteTimeout = remote.remoteTimeout();
+        }
 
         private Builder set(String name) {
             explicit.add(name);
@@ -501,6 +539,54 @@ public record LogConfig(
         }
 
         /**
+         * Makes a standalone log upload its records to an archive, from which it can be read and restored. This is
+         * permanent. The first open needs the store; later ones do not.
+         *
+         * @param uri a directory, or {@code s3://bucket/prefix} with {@code tidemark-remote-s3}; one for each log
+         * @throws IllegalArgumentException if the location is invalid or holds credentials
+         */
+        public Builder remote(String uri) {
+            this.location = StoreLocation.normalize(uri);
+            return set("remote");
+        }
+
+        /** Like {@link #remote(String)}, with a store that the application closes after the log. */
+        public Builder remote(ObjectStore objectStore) {
+            this.store = objectStore;
+            return remote(objectStore.location());
+        }
+
+        /** Sets {@link RemoteConfig#localRetentionAge()}. */
+        public Builder localRetentionAge(Duration age) {
+            this.localRetentionAge = age;
+            return set("localRetentionAge");
+        }
+
+        /** Sets {@link RemoteConfig#localRetentionBytes()}. */
+        public Builder localRetentionBytes(long bytes) {
+            this.localRetentionBytes = bytes;
+            return set("localRetentionBytes");
+        }
+
+        /** Sets {@link RemoteConfig#uploadInterval()}. */
+        public Builder uploadInterval(Duration interval) {
+            this.uploadInterval = interval;
+            return set("uploadInterval");
+        }
+
+        /** Sets {@link RemoteConfig#remoteCacheBytes()}. */
+        public Builder remoteCacheBytes(long bytes) {
+            this.remoteCacheBytes = bytes;
+            return set("remoteCacheBytes");
+        }
+
+        /** Sets {@link RemoteConfig#remoteTimeout()}. */
+        public Builder remoteTimeout(Duration timeout) {
+            this.remoteTimeout = timeout;
+            return set("remoteTimeout");
+        }
+
+        /**
          * Validates the settings and builds the configuration.
          *
          * @return the configuration
@@ -527,7 +613,19 @@ public record LogConfig(
                     compactionLagMin,
                     compactionLagMax,
                     explicit,
-                    onCorruption);
+                    onCorruption,
+                    new RemoteConfig(
+                            location,
+                            store != null
+                                            && StoreLocation.normalize(store.location())
+                                                    .equals(location)
+                                    ? store
+                                    : null,
+                            localRetentionAge,
+                            localRetentionBytes,
+                            uploadInterval,
+                            remoteCacheBytes,
+                            remoteTimeout));
         }
     }
 }

@@ -111,8 +111,7 @@ public final class LogPositions {
             flusher.writeHeldBelow(offset);
             final long end = segments.view().endOffset();
             if (offset > end) {
-                throw new OffsetOutOfRangeException(
-                        log.partition().toString(), offset, segments.view().startOffset(), end);
+                throw new OffsetOutOfRangeException(log.partition().toString(), offset, segments.startOffset(), end);
             }
             final Long previous = positions.put(name, offset);
             if (previous == null && positions.size() > NAMES_MAX) {
@@ -166,7 +165,7 @@ public final class LogPositions {
             final OptionalLong committed = committed(name);
             final LogView view = segments.view();
             // A truncation may be waiting for the lock to lower the stored position.
-            final long offset = Math.min(committed.orElse(view.startOffset()), view.endOffset());
+            final long offset = Math.min(committed.orElse(segments.startOffset()), view.endOffset());
             final TailPosition position = new TailPosition(
                     offset, view.generation(), committed.isEmpty() ? TailPosition.NOT_BEGUN : safeBelow(name, offset));
             if (tails.size() >= NAMES_MAX) {
@@ -216,7 +215,7 @@ public final class LogPositions {
                 write(positions);
             }
             return positions.isEmpty()
-                    ? segments.view().startOffset()
+                    ? segments.startOffset()
                     : log.retention().deleteBefore(Collections.min(positions.values()));
         }
     }

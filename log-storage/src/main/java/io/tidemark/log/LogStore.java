@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
+import io.tidemark.log.core.LogArchive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
@@ -17,6 +18,7 @@ import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.state.StoreContext;
+import io.tidemark.log.store.ArchiveOpening;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.DryRunFileSystem;
 import io.tidemark.log.store.LogDirectories;
@@ -309,6 +311,18 @@ public final class LogStore implements AutoCloseable {
         return cycles;
     }
 
+    FileSystem fileSystem() {
+        return fileSystem;
+    }
+
+    Path directoryOf(TopicPartition tp) {
+        return directories.directoryOf(tp);
+    }
+
+    boolean isOpen(TopicPartition tp) {
+        return logs.get(tp) != null;
+    }
+
     UUID newId() {
         return fileSystem.newId();
     }
@@ -414,7 +428,7 @@ public final class LogStore implements AutoCloseable {
             TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings, boolean isReplica) {
         try {
             final OpenLog log = loader.open(tp, topicId, config, use, isReplica);
-            finishOpening(log, storesSettings);
+            finishOpening(log, topicId, storesSettings, isReplica);
             logs.add(log);
             storeMetadata.logOpened(log);
             listeners.sizeLimit().invalidate();
@@ -424,11 +438,18 @@ public final class LogStore implements AutoCloseable {
         }
     }
 
-    private void finishOpening(OpenLog log, boolean storesSettings) throws IOException {
+    private void finishOpening(OpenLog log, UUID topicId, boolean storesSettings, boolean isReplica)
+            throws IOException {
         try {
             log.active().fileCheck().begin();
+            final boolean mayDefer = !log.partition().equals(DirectoryLayout.STANDALONE) && !log.isShared();
+            if (log.owners().context().isStandalone()) {
+                ArchiveOpening.openStandalone(log, topicId, mayDefer, cycles.scheduler());
+                return;
+            }
+            ArchiveOpening.requireNone(log, !storesSettings && !isReplica);
             if (storesSettings) {
-                log.storedSettings().open(!log.partition().equals(DirectoryLayout.STANDALONE) && !log.isShared());
+                log.storedSettings().open(mayDefer, null, () -> {});
             }
         } catch (final IOException | RuntimeException e) {
             storeMetadata.logOpened(log);
@@ -625,6 +646,7 @@ public final class LogStore implements AutoCloseable {
         final OpenLog log = logs.get(tp);
         if (log != null) {
             log.storedSettings().reconfigure(config);
+            Optional.ofNullable(log.archive()).ifPresent(LogArchive::wake);
             listeners.sizeLimit().invalidate();
         }
     }

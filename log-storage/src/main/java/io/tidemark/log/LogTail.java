@@ -186,7 +186,7 @@ public final class LogTail extends TailLoop implements AutoCloseable {
         final LogView view = segments.view();
         return status.isClosed()
                 || view.generation() != position.generation()
-                || view.startOffset() > position.offset();
+                || segments.startOffset() > position.offset();
     }
 
     private void enter() {

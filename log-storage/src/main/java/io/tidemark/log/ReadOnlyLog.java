@@ -165,6 +165,7 @@ public final class ReadOnlyLog implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
+        reader.close();
         JdkCaches.release();
     }
 }

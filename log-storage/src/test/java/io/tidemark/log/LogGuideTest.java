@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the programs of the log guides with only this module and Agrona on the class path. */
 class LogGuideTest {
-    private static final List<String> PAGES = List.of("log.md", "log-readers.md", "log-failures.md", "outbox.md");
+    private static final List<String> PAGES =
+            List.of("log.md", "log-readers.md", "log-failures.md", "outbox.md", "log-archive.md");
 
     @TempDir
     Path directory;
@@ -36,6 +37,13 @@ class LogGuideTest {
         try (Log log = Log.open(outbox)) {
             assertEquals(2, log.logStartOffset());
         }
+    }
+
+    @Test
+    void shouldArchiveAndRestoreALog() throws IOException, InterruptedException {
+        assertEquals(
+                "uploaded up to 1\ntwo pears\n",
+                run("LogArchiveExample", directory.resolve("root").toString()));
     }
 
     @Test

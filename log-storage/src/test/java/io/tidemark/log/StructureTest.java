@@ -20,6 +20,7 @@ import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.state.RemoteRange;
 import io.tidemark.log.write.ActiveSegment;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,6 +47,8 @@ class StructureTest {
             "read",
             "state",
             "recovery readonly compaction integrity runtime",
+            "remote",
+            "upload",
             "checkpoint",
             "segment",
             "layout",
@@ -66,6 +69,9 @@ class StructureTest {
             "StoreLife",
             "MetadataCheckpoint",
             "StandaloneLogs",
+            "RemoteLog",
+            "LogRestore",
+            "ByteMeter",
             "LogRuntime");
 
     /** The methods that change an owner's state, and the classes that may call them. */
@@ -92,6 +98,11 @@ class StructureTest {
             Map.entry("CleanerProgress.resetAbove", "LogTruncation"),
             Map.entry("CleanerProgress.limitTombstoneRemoval", "Log"),
             Map.entry("CleanerProgress.raiseRemovedBelow", "Log"),
+            Map.entry("RemoteRange.attach", "LogArchive"),
+            Map.entry("RemoteRange.confirm", "UploadRounds"),
+            Map.entry("RemoteRange.fence", "LogArchive"),
+            Map.entry("RemoteRange.deleteBelow", "LogRetention"),
+            Map.entry("RemoteRange.limitTruncation", "UploadRounds UploadSource"),
             Map.entry("ActiveSegment.writerFor", "LogAppender"),
             Map.entry("ActiveSegment.abandonWriter", "LogTruncation"));
 
@@ -101,6 +112,7 @@ class StructureTest {
             FlushPoint.class,
             LogSettings.class,
             CleanerProgress.class,
+            RemoteRange.class,
             ActiveSegment.class);
 
     @ArchTest

@@ -13,11 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The sealed file with the settings that decide what a log deletes, as text by their names in {@link LogConfig}. */
 public final class SettingsFile {
     public static final String POLICY = "cleanupPolicy";
+    public static final String REMOTE = "remote";
 
     /** Counts the writes of the file, so that an older copy shows. Absent in the first. */
     private static final String GENERATION = "generation";
@@ -28,7 +32,7 @@ public final class SettingsFile {
             new Setting(
                     POLICY, c -> c.cleanupPolicy().label(), (b, text) -> b.cleanupPolicy(CleanupPolicy.parse(text))),
             duration("retentionAge", LogConfig::retentionAge, LogConfig.Builder::retentionAge),
-            new Setting("retentionBytes", c -> text(c.retentionBytes()), (b, text) -> b.retentionBytes(number(text))),
+            size("retentionBytes", LogConfig::retentionBytes, LogConfig.Builder::retentionBytes),
             duration("tombstoneRetention", LogConfig::tombstoneRetention, LogConfig.Builder::tombstoneRetention),
             new Setting(
                     "dirtyRatioMin",
@@ -36,6 +40,15 @@ public final class SettingsFile {
                     (b, text) -> b.dirtyRatioMin(Double.parseDouble(text))),
             duration("compactionLagMin", LogConfig::compactionLagMin, LogConfig.Builder::compactionLagMin),
             duration("compactionLagMax", LogConfig::compactionLagMax, LogConfig.Builder::compactionLagMax));
+
+    /** Stored only by a log with an archive, so that the files of other logs stay as they were. */
+    private static final List<Setting> REMOTE_SETTINGS = List.of(
+            new Setting(REMOTE, c -> c.remote().location(), LogConfig.Builder::remote),
+            duration("localRetentionAge", c -> c.remote().localRetentionAge(), LogConfig.Builder::localRetentionAge),
+            size("localRetentionBytes", c -> c.remote().localRetentionBytes(), LogConfig.Builder::localRetentionBytes),
+            duration("uploadInterval", c -> c.remote().uploadInterval(), LogConfig.Builder::uploadInterval),
+            size("remoteCacheBytes", c -> c.remote().remoteCacheBytes(), LogConfig.Builder::remoteCacheBytes),
+            duration("remoteTimeout", c -> c.remote().remoteTimeout(), LogConfig.Builder::remoteTimeout));
 
     private record Setting(String name, Function<LogConfig, String> get, BiConsumer<LogConfig.Builder, String> set) {}
 
@@ -52,6 +65,11 @@ public final class SettingsFile {
                         set.accept(builder, text.equals(UNLIMITED) ? LogConfig.FOREVER : Duration.parse(text)));
     }
 
+    private static Setting size(String name, ToLongFunction<LogConfig> get, ObjLongConsumer<LogConfig.Builder> set) {
+        return new Setting(
+                name, config -> text(get.applyAsLong(config)), (builder, text) -> set.accept(builder, number(text)));
+    }
+
     private static String text(long number) {
         return number == LogConfig.UNLIMITED ? UNLIMITED : Long.toString(number);
     }
@@ -64,12 +82,18 @@ public final class SettingsFile {
     public static Map<String, String> valuesOf(LogConfig config) {
         final Map<String, String> values = new LinkedHashMap<>();
         SETTINGS.forEach(setting -> values.put(setting.name, setting.get.apply(config)));
+        for (final Setting setting : REMOTE_SETTINGS) {
+            if (config.remote().isEnabled() || config.explicitSettings().contains(setting.name)) {
+                values.put(setting.name, setting.get.apply(config));
+            }
+        }
         return values;
     }
 
     /** Sets the values in a builder and returns it. */
     public static LogConfig.Builder apply(Map<String, String> values, LogConfig.Builder builder) {
-        for (final Setting setting : SETTINGS) {
+        for (final Setting setting :
+                Stream.concat(SETTINGS.stream(), REMOTE_SETTINGS.stream()).toList()) {
             final String text = values.get(setting.name);
             if (text != null) {
                 setting.set.accept(builder, text);

@@ -67,7 +67,7 @@ public final class SmallFile {
         replace(fileSystem, path, sealed(content));
     }
 
-    static String sealed(String content) {
+    public static String sealed(String content) {
         return content + SEAL + checksum(content) + "\n";
     }
 
@@ -100,9 +100,11 @@ public final class SmallFile {
      */
     public static @Nullable String readSealed(FileSystem fileSystem, Path path) throws IOException {
         final String text = read(fileSystem, path);
-        if (text == null) {
-            return null;
-        }
+        return text == null ? null : unsealed(text, path.toString());
+    }
+
+    /** Like {@link #readSealed}, for a text that was read from {@code source}. */
+    public static @Nullable String unsealed(String text, String source) {
         final int seal = text.lastIndexOf(SEAL);
         if (seal < 0) {
             return null;
@@ -113,13 +115,13 @@ public final class SmallFile {
         }
         final Matcher later = LATER_VERSION.matcher(content);
         if (later.lookingAt()) {
-            throw unsupportedVersion(path, later.group(1));
+            throw unsupportedVersion(source, later.group(1));
         }
         return content;
     }
 
     /** Returns the error for a file that a later release wrote. */
-    public static UnsupportedFormatException unsupportedVersion(Path path, String version) {
+    public static UnsupportedFormatException unsupportedVersion(Object path, String version) {
         return new UnsupportedFormatException("unsupported file version: file=" + path + ", version=" + version
                 + "; the file is unchanged, open the directory with the release that wrote it");
     }

@@ -236,9 +236,7 @@ public final class LogCleaner {
                 && !context.cleanup().isPending(view.segment(count).path())) {
             count++;
         }
-        return Math.min(
-                view.segment(count).baseOffset(),
-                Math.min(flushPoint.flushedOffset(), context.retentionLimit().getAsLong()));
+        return Math.min(view.segment(count).baseOffset(), Math.min(flushPoint.flushedOffset(), retention.limit()));
     }
 
     /**

@@ -155,9 +155,14 @@ public final class LogRetention {
         final long oldestEnd = view.segmentCount() > 1 ? view.segment(1).baseOffset() : view.endOffset();
         final boolean isDeleted = oldestEnd <= view.startOffset() && oldestBytes >= RollPolicy.BYTES_MIN;
         final boolean isExcess = view.segmentCount() > 1 && view.sizeBytes() - oldestBytes >= settings.retentionBytes();
-        return isActiveOversized()
-                || ((isDeleted || isExcess)
-                        && oldestEnd <= context.retentionLimit().getAsLong());
+        return isActiveOversized() || ((isDeleted || isExcess) && oldestEnd <= limit());
+    }
+
+    /** Returns the offset from which records are neither deleted nor compacted, unless the application deletes them. */
+    long limit() {
+        final long safeBelow =
+                Math.max(segments.remote().safeBelow(), segments.view().startOffset());
+        return Math.min(context.retentionLimit().getAsLong(), safeBelow);
     }
 
     /** Only while there is no other segment, so that a log that cannot delete does not keep rolling. */
@@ -188,13 +193,14 @@ public final class LogRetention {
      */
     public LogFacts facts(long nowMs) {
         observe(nowMs);
-        final long limit = context.retentionLimit().getAsLong();
+        final long limit = limit();
         final long end = segments.view().endOffset();
         final LogView view = segments.view();
         // Without the delete policy, not even the store's size limit may advance the log start.
         final boolean deletes = settings.config().cleanupPolicy().deletes();
-        facts.begin(view.startOffset(), end, deletes ? limit : Math.min(limit, view.startOffset()));
-        if (!deletes) {
+        final boolean isTiered = LogSettings.isTiered(settings.config());
+        facts.begin(view.startOffset(), end, deletes || isTiered ? limit : Math.min(limit, view.startOffset()));
+        if (!deletes || isTiered) {
             facts.markUndeletable();
         } else if (SizeLimit.isUnlimited(settings.config(), settings.retentionRules())) {
             facts.markUnlimited(context.partition().topic());
@@ -325,19 +331,23 @@ public final class LogRetention {
         synchronized (status.flushLock()) {
             status.requireWritable();
             final LogView view = segments.view();
-            if (offset <= view.startOffset()) {
-                return view.startOffset();
+            final long start = segments.startOffset();
+            if (offset <= start) {
+                return start;
             }
             final long limit = Math.min(context.retentionLimit().getAsLong(), view.endOffset());
             if (offset > limit) {
-                throw new OffsetOutOfRangeException(context.partition().toString(), offset, view.startOffset(), limit);
+                throw new OffsetOutOfRangeException(context.partition().toString(), offset, start, limit);
             }
             try {
                 // The records up to the new start must be as durable as the checkpoint that refers to them.
                 flusher.forceUpTo(offset);
-                checkpointStart(offset);
-                drop(segments.view().floor(offset), offset);
-                deleteFilesIfStandalone();
+                deleteFromArchive(offset);
+                if (offset > view.startOffset()) {
+                    checkpointStart(offset);
+                    drop(segments.view().floor(offset), offset);
+                    deleteFilesIfStandalone();
+                }
                 return offset;
             } catch (final NoDescriptorException e) {
                 throw context.noDescriptor("records cannot be deleted", e);
@@ -348,13 +358,21 @@ public final class LogRetention {
         }
     }
 
+    private void deleteFromArchive(long offset) throws IOException {
+        try {
+            segments.remote().deleteBelow(offset);
+        } catch (final NoSpaceException e) {
+            throw context.diskFull("records cannot be deleted", e);
+        }
+    }
+
     /** Requests a higher log start, keeping the highest request. Thread-safe. */
     public void schedule(long offset) {
         final LogStartChange change = segments.startChange(offset, segments.truncations());
         final LogView view = segments.view();
         if (offset > view.endOffset()) {
             throw new OffsetOutOfRangeException(
-                    context.partition().toString(), offset, view.startOffset(), view.endOffset());
+                    context.partition().toString(), offset, segments.startOffset(), view.endOffset());
         }
         scheduled.updateAndGet(
                 known -> known != null && known.isCurrent() && known.startOffset() >= offset ? known : change);
@@ -374,8 +392,8 @@ public final class LogRetention {
         }
         synchronized (status.flushLock()) {
             final long offset = change.startOffset();
-            final boolean isInRange = offset > segments.view().startOffset()
-                    && offset <= segments.view().endOffset();
+            final boolean isInRange =
+                    offset > segments.startOffset() && offset <= segments.view().endOffset();
             if (!status.isUsable() || !change.isCurrent() || !isInRange) {
                 scheduled.compareAndSet(change, null);
                 return null;
@@ -384,7 +402,12 @@ public final class LogRetention {
                 return null;
             }
             flusher.forceUpTo(offset);
-            return change;
+            try {
+                segments.remote().deleteBelow(offset);
+            } catch (final NoSpaceException e) {
+                return null;
+            }
+            return offset > segments.view().startOffset() ? change : null;
         }
     }
 

@@ -2,6 +2,7 @@ package io.tidemark.log.clean;
 
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.RemoteConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
@@ -10,8 +11,10 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.LogReader;
+import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.log.state.FlushPoint;
 import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
@@ -76,8 +79,10 @@ public final class StoredSettings {
      * Applies the stored settings, before maintenance can see the log.
      *
      * @param mayDefer whether a new log may store its defaults when it closes, so that creating it needs no fsync
+     * @param archive what the log knows about its archive, if it has one
+     * @param connect runs when the settings apply; if it throws, they are not stored
      */
-    public void open(boolean mayDefer) throws IOException {
+    public void open(boolean mayDefer, @Nullable RemoteFile archive, ReserveFiles.Change connect) throws IOException {
         synchronized (status.flushLock()) {
             final LogConfig given = settings.config();
             generation = flushPoint.bounds().get(Bound.SETTINGS_GENERATION);
@@ -85,7 +90,12 @@ public final class StoredSettings {
             final Map<String, String> stored = readCurrent();
             final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
             final Map<String, String> next = merged(base, given);
+            if (archive != null) {
+                next.putIfAbsent(SettingsFile.REMOTE, archive.location());
+                requireLocalIfCompacted(archive, base, next);
+            }
             apply(given, next);
+            connect.run();
             if (!next.containsKey(SettingsFile.POLICY)) {
                 warn(
                         "the cleanup policy of the log is unknown, so nothing is deleted or compacted",
@@ -182,6 +192,10 @@ public final class StoredSettings {
     public void reconfigure(LogConfig given) {
         // Set before the log is published, and never null afterwards.
         if (values == null) {
+            if (!given.remote().equals(RemoteConfig.OFF)) {
+                throw new IllegalArgumentException(
+                        "only a standalone log can have an archive: log=" + context.partition());
+            }
             settings.reconfigure(given);
             return;
         }
@@ -190,6 +204,13 @@ public final class StoredSettings {
             final Map<String, String> next = merged(before, given);
             if (status.isClosed()) {
                 return;
+            }
+            if (!Objects.equals(before.get(SettingsFile.REMOTE), next.get(SettingsFile.REMOTE))) {
+                throw new IllegalArgumentException("the archive of an open log cannot be set or moved: directory="
+                        + directory() + "; close the log and open it with the new location");
+            }
+            if (segments.remote().isEnabled()) {
+                requireLocalIfCompacted(segments.remote().file(), before, next);
             }
             apply(given, next);
             if (!next.equals(before)) {
@@ -204,6 +225,22 @@ public final class StoredSettings {
         }
     }
 
+    /** A compacted log reads only its disk. */
+    private void requireLocalIfCompacted(RemoteFile archive, Map<String, String> before, Map<String, String> next) {
+        if (compacts(next)
+                && !compacts(before)
+                && !archive.manifest().compacts()
+                && archive.startOffset() < segments.view().startOffset()) {
+            throw new IllegalArgumentException("a log with records that only its archive has cannot be compacted:"
+                    + " directory=" + directory() + "; compact a copy from RemoteLog.copyTo");
+        }
+    }
+
+    private static boolean compacts(Map<String, String> values) {
+        final String policy = values.get(SettingsFile.POLICY);
+        return policy != null && CleanupPolicy.parse(policy).compacts();
+    }
+
     private static Map<String, String> merged(Map<String, String> base, LogConfig given) {
         final Map<String, String> next = new LinkedHashMap<>(base);
         SettingsFile.valuesOf(given).forEach((name, text) -> {
@@ -216,14 +253,20 @@ public final class StoredSettings {
 
     private void apply(LogConfig given, Map<String, String> next) {
         final LogConfig.Builder builder = given.toBuilder().cleanupPolicy(CleanupPolicy.NONE);
+        final LogConfig config;
         try {
-            settings.reconfigure(SettingsFile.apply(next, builder).build());
+            config = SettingsFile.apply(next, builder).build();
         } catch (final IllegalArgumentException conflict) {
             throw new IllegalArgumentException(
                     "a setting conflicts with a stored one: directory=" + directory() + ", " + conflict.getMessage()
                             + "; set both",
                     conflict);
         }
+        if (!config.remote().isEnabled() && !config.remote().equals(RemoteConfig.OFF)) {
+            throw new IllegalArgumentException("local retention and upload settings need an archive: directory="
+                    + directory() + "; set its location with LogConfig.Builder.remote");
+        }
+        settings.reconfigure(config);
         values = next;
     }
 

@@ -94,6 +94,8 @@ public final class OpenLog implements SizeLimit.Counted {
     private final Object closeLock = new Object();
 
     private final AtomicReference<@Nullable Object> handle = new AtomicReference<>();
+    private volatile @Nullable LogArchive archive;
+
     /** Whether a close has released everything. Guarded by {@code closeLock}. */
     private boolean isReleased;
 
@@ -136,6 +138,16 @@ public final class OpenLog implements SizeLimit.Counted {
     /** Returns the one object through which the application uses this log. The first call creates it. */
     public Object handle(Function<OpenLog, Object> factory) {
         return Objects.requireNonNull(handle.updateAndGet(known -> known != null ? known : factory.apply(this)));
+    }
+
+    /** Gives the log its archive while it opens, and returns that. The log stops it. */
+    public LogArchive adopt(LogArchive opened) {
+        archive = opened;
+        return opened;
+    }
+
+    public @Nullable LogArchive archive() {
+        return archive;
     }
 
     public LogOwners owners() {
@@ -242,12 +254,20 @@ public final class OpenLog implements SizeLimit.Counted {
      * @param afterwards runs before an offset can be reused
      */
     public long truncate(long offset, boolean isFull, Runnable afterwards) {
+        if (archive != null && offset < segments.recoveredEnd()) {
+            archive.awaitFirstReply();
+        }
         return ownership.call(() -> {
             Headroom.requireStack();
             status.requireWritable();
             active.fileCheck().requireActive();
             appender.settle();
-            final long end = isFull ? truncation.restartAt(offset) : truncation.truncateTo(offset);
+            final long end;
+            synchronized (status.flushLock()) {
+                segments.remote()
+                        .requireTruncatable(offset, isFull, segments.view().endOffset());
+                end = isFull ? truncation.restartAt(offset) : truncation.truncateTo(offset);
+            }
             afterwards.run();
             context.callbacks().sizeLimit().invalidate();
             return end;
@@ -292,6 +312,9 @@ public final class OpenLog implements SizeLimit.Counted {
             retention.observe(nowMs);
             removal.resume();
             storedSettings.maintain(nowMs);
+            if (archive != null) {
+                archive.maintain();
+            }
             final int work = flusher.maintain(nowMs) + snapshots.writePending() + cleaner.storeInheritedRemoval(false);
             if (work > 0
                     || retention.hasScheduled()
@@ -389,6 +412,7 @@ public final class OpenLog implements SizeLimit.Counted {
             if (isReleased) {
                 return;
             }
+            stopArchive();
             final Optional<StorageException> problem;
             try {
                 problem = ownership.close(() -> {
@@ -403,6 +427,12 @@ public final class OpenLog implements SizeLimit.Counted {
             if (problem.isPresent()) {
                 throw problem.get();
             }
+        }
+    }
+
+    private void stopArchive() {
+        if (archive != null) {
+            archive.stop();
         }
     }
 
@@ -469,6 +499,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 return;
             }
             isReleased = true;
+            stopArchive();
             final Optional<IOException> problem;
             try {
                 problem = ownership.close(this::retireUnflushed);

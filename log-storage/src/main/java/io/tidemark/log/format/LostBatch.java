@@ -26,6 +26,15 @@ public final class LostBatch {
 
     /** Encodes the batch for the offsets from {@code baseOffset} up to {@code endOffset}, exclusive. */
     public static byte[] encode(long baseOffset, long endOffset, int leaderEpoch) {
+        return encode(baseOffset, endOffset, leaderEpoch, MARK);
+    }
+
+    /** Encodes a batch without records for offsets that compaction has removed. Nothing is lost with them. */
+    public static byte[] encodeEmpty(long baseOffset, long endOffset, int leaderEpoch) {
+        return encode(baseOffset, endOffset, leaderEpoch, -1);
+    }
+
+    private static byte[] encode(long baseOffset, long endOffset, int leaderEpoch, int baseSequence) {
         final byte[] bytes = new byte[BatchDescriptor.HEADER_LENGTH];
         final ByteBuffer batch = ByteBuffer.wrap(bytes)
                 .putLong(BatchDescriptor.BASE_OFFSET, baseOffset)
@@ -37,7 +46,7 @@ public final class LostBatch {
                 .putLong(BatchDescriptor.MAX_TIMESTAMP, BatchDescriptor.NO_TIMESTAMP)
                 .putLong(BatchDescriptor.PRODUCER_ID, -1)
                 .putShort(BatchDescriptor.PRODUCER_EPOCH, (short) -1)
-                .putInt(BatchDescriptor.BASE_SEQUENCE, MARK);
+                .putInt(BatchDescriptor.BASE_SEQUENCE, baseSequence);
         final CRC32C crc = new CRC32C();
         crc.update(bytes, BatchDescriptor.ATTRIBUTES, bytes.length - BatchDescriptor.ATTRIBUTES);
         batch.putInt(BatchDescriptor.CRC, (int) crc.getValue());

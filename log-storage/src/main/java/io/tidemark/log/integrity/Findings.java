@@ -53,7 +53,7 @@ public final class Findings {
         return harms;
     }
 
-    void lost(TopicPartition log, long fromOffset, long nextOffset) {
+    public void lost(TopicPartition log, long fromOffset, long nextOffset) {
         lostOffsets += nextOffset - fromOffset;
         final LostRange last = lostRanges.isEmpty() ? null : lostRanges.get(lostRanges.size() - 1);
         if (last != null && last.log().equals(log) && last.nextValidOffset() == fromOffset) {

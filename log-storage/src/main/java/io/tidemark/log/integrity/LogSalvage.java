@@ -1,6 +1,7 @@
 package io.tidemark.log.integrity;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.SegmentGaps;
@@ -34,6 +35,7 @@ public final class LogSalvage {
     private final FileSystem fileSystem;
     private final LogEvidence evidence;
     private final Findings findings;
+    private final ArchiveFill archive;
     private final List<Rewrite> rewrites = new ArrayList<>();
     /** Markers that are corrupt, or whose work cannot be completed. The offsets of the batches replace them. */
     private final List<Path> badMarkers = new ArrayList<>();
@@ -42,7 +44,9 @@ public final class LogSalvage {
 
     private record Rewrite(SegmentWalk.Place place, long size, boolean keepsOriginal) {}
 
-    public LogSalvage(TopicPartition log, SegmentDirectory logDir, LogEvidence evidence, Findings findings) {
+    public LogSalvage(
+            TopicPartition log, SegmentDirectory logDir, LogEvidence evidence, Findings findings, ArchiveFill archive) {
+        this.archive = archive;
         this.log = log;
         this.logDir = logDir;
         this.fileSystem = logDir.fileSystem();
@@ -121,13 +125,14 @@ public final class LogSalvage {
     private int checkSegment(SegmentWalk.Place place) throws IOException {
         final SegmentCheck check = new SegmentCheck(log, place.file(), evidence.logStart(), findings);
         if (!fileSystem.exists(place.file())) {
-            check.lose(place.baseOffset(), place.isLast() ? place.flushedOffset() : place.nextBase(), 0);
+            archive.before(check)
+                    .lose(place.baseOffset(), place.isLast() ? place.flushedOffset() : place.nextBase(), 0);
             rewrites.add(new Rewrite(place, 0, false));
             return 0;
         }
         try (FileHandle file = fileSystem.open(place.file(), OpenMode.READ)) {
             final long size = liveSize(place, file.size());
-            final SegmentWalk walk = new SegmentWalk(file, size, place, new Gaps(place), check);
+            final SegmentWalk walk = new SegmentWalk(file, size, place, new Gaps(place), archive.before(check));
             walk.run();
             final long tornAt = walk.tornAt();
             if (tornAt >= 0 && (evidence.lastStop() == LastStop.CLEAN || size > Integer.MAX_VALUE)) {
@@ -190,12 +195,13 @@ public final class LogSalvage {
             target.truncate(0);
             final SalvagedSegment copy = new SalvagedSegment(source, target);
             if (exists) {
-                new SegmentWalk(source, rewrite.size(), place, new Gaps(place), copy).run();
+                new SegmentWalk(source, rewrite.size(), place, new Gaps(place), archive.before(copy)).run();
             } else {
-                copy.lose(place.baseOffset(), place.isLast() ? place.flushedOffset() : place.nextBase(), 0);
+                archive.before(copy)
+                        .lose(place.baseOffset(), place.isLast() ? place.flushedOffset() : place.nextBase(), 0);
             }
             copy.finish();
-        } catch (final IOException e) {
+        } catch (final IOException | RemoteStoreException e) {
             fileSystem.delete(temporary);
             throw e;
         }

@@ -1,11 +1,13 @@
 package io.tidemark.log.integrity;
 
+import io.tidemark.log.LogConfig;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.agrona.DirectBuffer;
 
 /** Writes the salvaged copy of a segment. Not thread-safe. */
 final class SalvagedSegment implements SegmentWalk.Sink {
@@ -58,6 +60,19 @@ final class SalvagedSegment implements SegmentWalk.Sink {
             final long end = base + Math.min(nextOffset - base, LOST_OFFSETS_MAX);
             write(ByteBuffer.wrap(LostBatch.encode(base, end, epoch)));
             base = end;
+        }
+    }
+
+    @Override
+    public void fill(DirectBuffer buffer, int index, int size) throws IOException {
+        copy();
+        if (written + size > LogConfig.SEGMENT_BYTES_MAX) {
+            throw new IOException("the records of the archive do not fit in the segment; restore the log instead");
+        }
+        for (int done = 0; done < size; done += CHUNK_BYTES) {
+            final int count = Math.min(CHUNK_BYTES, size - done);
+            buffer.getBytes(index + done, chunk.array(), 0, count);
+            append(chunk.clear().limit(count));
         }
     }
 

@@ -1,8 +1,10 @@
 package io.tidemark.log.integrity;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import java.nio.file.Path;
+import org.agrona.DirectBuffer;
 
 /** Describes how the salvaged copy of a segment would differ from it. Not thread-safe. */
 final class SegmentCheck implements SegmentWalk.Sink {
@@ -10,6 +12,7 @@ final class SegmentCheck implements SegmentWalk.Sink {
     private final Path file;
     private final long logStart;
     private final Findings findings;
+    private long filledEnd = -1;
     private boolean isChanged;
     private boolean hasCorruptBytes;
 
@@ -52,6 +55,17 @@ final class SegmentCheck implements SegmentWalk.Sink {
                 (nextOffset <= logStart ? "deleted records are unreadable" : "records are lost") + ": file=" + file
                         + ", fromOffset=" + fromOffset + ", nextOffset=" + nextOffset);
         count(fromOffset, nextOffset);
+    }
+
+    @Override
+    public void fill(DirectBuffer buffer, int index, int size) {
+        final long baseOffset = BatchDescriptor.baseOffset(buffer, index);
+        if (baseOffset != filledEnd) {
+            isChanged = true;
+            findings.problem("records are unreadable: file=" + file + ", fromOffset=" + baseOffset
+                    + "; salvage takes them from the archive");
+        }
+        filledEnd = BatchDescriptor.lastOffset(buffer, index) + 1;
     }
 
     @Override

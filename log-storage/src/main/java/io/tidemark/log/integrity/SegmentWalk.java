@@ -7,6 +7,7 @@ import io.tidemark.log.recovery.BatchSearch.Frame;
 import io.tidemark.log.segment.UnsupportedBatch;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,9 @@ final class SegmentWalk {
         void keep(Frame batch, long baseOffset, int epoch) throws IOException;
 
         void lose(long fromOffset, long nextOffset, int epoch) throws IOException;
+
+        /** Adds a batch from the log's archive in place of one that is lost. */
+        void fill(DirectBuffer buffer, int index, int size) throws IOException;
 
         /** Reports bytes that the new segment does not have. */
         default void corrupt(long position, long end) {}

@@ -34,6 +34,11 @@ public enum LogFile {
     SETTINGS("tidemark.settings", Place.LOG_DIRECTORY, Kind.DATA),
     BOUNDS("tidemark.bounds", Place.LOG_DIRECTORY, Kind.DATA),
     TRUNCATIONS("tidemark.truncations", Place.LOG_DIRECTORY, Kind.DATA),
+    /** Where the archive is, and its last confirmed manifest. */
+    REMOTE("tidemark.remote", Place.LOG_DIRECTORY, Kind.DATA),
+    /** A directory of downloaded records. */
+    REMOTE_CACHE("tidemark.cache", Place.LOG_DIRECTORY, Kind.TEMPORARY),
+    RESTORING("tidemark.restoring", Place.LOG_DIRECTORY, Kind.MARKER),
     /** The bytes of the last torn tail. */
     CUT("tidemark.cut", Place.LOG_DIRECTORY, Kind.DATA),
     REPLICA("tidemark.replica", Place.LOG_DIRECTORY, Kind.DERIVED),

@@ -9,6 +9,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.remote.RemoteReader;
 import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
@@ -42,6 +43,7 @@ public final class LogReader {
     private final LogSegments segments;
     private final FlushPoint flushPoint;
     private final CheckedWalk walk;
+    private final ArchiveReads archive;
     private final boolean checksAll;
     private final TransactionMarkers transactions;
 
@@ -58,6 +60,7 @@ public final class LogReader {
         this.checksAll = checksAll;
 
         this.walk = new CheckedWalk(owners);
+        archive = new ArchiveReads(owners);
     }
 
     /** Returns a reader that leaves it to a tail to check the offsets after a read's first batch. */
@@ -79,6 +82,10 @@ public final class LogReader {
         while (true) {
             status.requireOpen();
             final LogView view = segments.view();
+            if (fromOffset < view.startOffset() && fromOffset >= segments.startOffset()) {
+                final long next = archive.read(fromOffset, maxBytes, limitOffset, into);
+                return next < 0 ? into.isOpen() : read(next, maxBytes, limitOffset, into);
+            }
             final long end = view.endOffset();
             boolean isFound = false;
             StorageException corruption = null;
@@ -106,7 +113,7 @@ public final class LogReader {
                 }
                 if (!isInRange) {
                     throw new OffsetOutOfRangeException(
-                            context.partition().toString(), fromOffset, view.startOffset(), end);
+                            context.partition().toString(), fromOffset, segments.startOffset(), end);
                 }
                 return false;
             }
@@ -270,7 +277,10 @@ public final class LogReader {
         while (true) {
             status.requireOpen();
             final LogView view = segments.view();
-            long found = BatchDescriptor.NO_OFFSET;
+            long found = archive.offsetForTimestamp(view, timestamp);
+            if (found != BatchDescriptor.NO_OFFSET) {
+                return found;
+            }
             StorageException problem = null;
             try {
                 found = new TimestampSearch(walk, view, timestamp).run();
@@ -282,7 +292,10 @@ public final class LogReader {
             }
             // Closing retires the segments without a new view.
             status.requireOpen();
-            if (isCurrent(view, found, problem == null && found != BatchDescriptor.NO_OFFSET)) {
+            // A segment that was skipped because it has just been deleted may still be in the archive.
+            final boolean hasMoved =
+                    segments.remote().isEnabled() && segments.view().startOffset() != view.startOffset();
+            if (!hasMoved && isCurrent(view, found, problem == null && found != BatchDescriptor.NO_OFFSET)) {
                 if (problem != null) {
                     throw problem;
                 }
@@ -314,7 +327,7 @@ public final class LogReader {
      */
     public long maxTimestamp() {
         return inStableView(view -> {
-            long greatest = BatchDescriptor.NO_TIMESTAMP;
+            long greatest = archive.maxTimestamp(view);
             for (int i = 0; i < view.segmentCount(); i++) {
                 greatest = Math.max(greatest, view.segment(i).maxTimestamp());
             }
@@ -324,7 +337,16 @@ public final class LogReader {
 
     /** See {@code Log.offsetOfMaxTimestamp}. */
     public long offsetOfMaxTimestamp(long endOffset) {
-        return inStableView(view -> new MaxTimestampSearch(walk, view, endOffset).run());
+        final LogView[] searched = {segments.view()};
+        final long[] timestamp = {BatchDescriptor.NO_TIMESTAMP};
+        final long offset = inStableView(view -> {
+            final MaxTimestampSearch search = new MaxTimestampSearch(walk, view, endOffset);
+            final long found = search.run();
+            searched[0] = view;
+            timestamp[0] = search.timestamp();
+            return found;
+        });
+        return archive.offsetOfMaxTimestamp(searched[0], endOffset, new RemoteReader.Found(offset, timestamp[0]));
     }
 
     /** Repeats a search until the segments have not changed during it. */

@@ -63,6 +63,11 @@ final class MaxTimestampSearch {
         return bestOffset;
     }
 
+    /** Returns the timestamp of the record that {@link #run} has found. */
+    long timestamp() {
+        return bestTimestamp;
+    }
+
     private boolean isBetter(long offset, long timestamp) {
         return timestamp > bestTimestamp || (timestamp == bestTimestamp && offset < bestOffset);
     }

@@ -38,7 +38,7 @@ public final class ReadPages {
     public boolean isResident(long fromOffset, int maxBytes) {
         final LogView view = segments.view();
         if (fromOffset < view.startOffset() || fromOffset >= view.endOffset()) {
-            return true;
+            return fromOffset < segments.startOffset() || fromOffset >= view.endOffset();
         }
         for (int i = view.floor(fromOffset); i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
@@ -103,7 +103,8 @@ public final class ReadPages {
     public void load(long fromOffset, int maxBytes) {
         try (SliceLease first = new SliceLease()) {
             // Only one batch: a full read seeks to its end first, which defeats the kernel's read-ahead.
-            if (reader.read(fromOffset, 1, Long.MAX_VALUE, first)) {
+            if (reader.read(fromOffset, 1, Long.MAX_VALUE, first)
+                    && fromOffset >= segments.view().startOffset()) {
                 final LogView view = segments.view();
                 touchFrom(view, first.baseOffset(), maxBytes);
                 view.segment(view.floor(fromOffset)).markLoaded(fromOffset);

@@ -12,6 +12,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.readonly.LogFiles.Listing;
+import io.tidemark.log.remote.RemoteFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NavigableSet;
@@ -52,16 +53,28 @@ public final class DirectoryReader {
 
     private final LogFiles files;
     private final SegmentReader reader;
+    private final ArchivedRecords archive;
     private final DirectBuffer empty = new UnsafeBuffer(new byte[0]);
     private volatile @Nullable Listing latest;
+
+    /** The log start on the disk when a read last fell below it. */
+    private volatile long localStart;
 
     public DirectoryReader(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
         files = new LogFiles(fileSystem, dataDirectory, partition);
         reader = new SegmentReader(fileSystem, files);
+        archive = new ArchivedRecords(fileSystem, files.directory());
     }
 
     public long startOffset() {
-        return confirmed(listing -> Outcome.of(files.startOffset(listing)));
+        final long start = confirmed(listing -> Outcome.of(files.startOffset(listing)));
+        final RemoteFile remote = archive.file();
+        return remote == null ? start : Math.min(start, remote.startOffset());
+    }
+
+    /** Releases the connection to the log's archive. */
+    public void close() {
+        archive.close();
     }
 
     public long endOffset() {
@@ -113,6 +126,32 @@ public final class DirectoryReader {
      * @param isWaiting whether the caller will ask again, so that it is enough to look for a segment at this offset
      */
     public DirectBuffer read(long offset, boolean isWaiting) {
+        if (offset < localStart) {
+            final RemoteFile remote = archive.file();
+            if (remote != null && offset >= remote.startOffset()) {
+                return archive.read(remote, offset, next -> read(next, isWaiting));
+            }
+        }
+        try {
+            return readLocal(offset, isWaiting);
+        } catch (final OffsetOutOfRangeException e) {
+            final RemoteFile remote = archive.file();
+            if (remote == null) {
+                throw e;
+            }
+            localStart = e.logStartOffset();
+            if (offset >= remote.startOffset() && offset < e.logStartOffset()) {
+                return archive.read(remote, offset, next -> read(next, isWaiting));
+            }
+            throw new OffsetOutOfRangeException(
+                    files.directory().toString(),
+                    offset,
+                    Math.min(remote.startOffset(), e.logStartOffset()),
+                    e.logEndOffset());
+        }
+    }
+
+    private DirectBuffer readLocal(long offset, boolean isWaiting) {
         final Listing known = latest;
         final DirectBuffer batches = known == null ? null : readListed(known, offset, isWaiting);
         return batches != null ? batches : confirmed(listing -> tryRead(listing, offset));

@@ -36,7 +36,7 @@ public final class UnfinishedDirectory {
         return true;
     }
 
-    private static boolean isOfAnEmptyLog(FileSystem fileSystem, Path path) throws IOException {
+    public static boolean isOfAnEmptyLog(FileSystem fileSystem, Path path) throws IOException {
         final String name = path.getFileName().toString();
         final LogFile file = LogFile.inLogDirectory(name);
         if (file == null || file.offsetOf(name) > 0) {

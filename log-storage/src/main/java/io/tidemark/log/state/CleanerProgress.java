@@ -29,7 +29,7 @@ public final class CleanerProgress {
 
     /** See {@code Log.cleanedOffset}. */
     public long cleanedOffset() {
-        return Math.max(cleanerCheckpoint.cleanedOffset(), segments.view().startOffset());
+        return Math.max(cleanerCheckpoint.cleanedOffset(), segments.startOffset());
     }
 
     /** See {@code Log.limitTombstoneRemoval}. */
@@ -68,7 +68,7 @@ public final class CleanerProgress {
 
     /** Returns {@link #safeBelow()} for a reader that is placed at an offset now. */
     public long safeBelowAt(long offset) {
-        return offset <= segments.view().startOffset() ? NOT_BEGUN : safeBelow();
+        return offset <= segments.startOffset() ? NOT_BEGUN : safeBelow();
     }
 
     public void storeRemovedBelow(long offset) throws IOException {

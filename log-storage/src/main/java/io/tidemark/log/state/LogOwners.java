@@ -14,13 +14,16 @@ public record LogOwners(
         CleanerProgress progress) {
     public static LogOwners of(LogContext context, LogConfig config, RecoveredLog recovered, LowerBounds bounds) {
         final LogStatus status = new LogStatus(context);
-        final LogSegments segments = new LogSegments(context.partition(), status, recovered);
+        final LogSettings settings =
+                new LogSettings(config, status, context.callbacks().sizeLimit());
+        final LogSegments segments =
+                new LogSegments(context.partition(), status, recovered, new RemoteRange(context, status, settings));
         return new LogOwners(
                 context,
                 status,
                 segments,
                 new FlushPoint(context.files(), status, bounds, recovered.flushedOffset()),
-                new LogSettings(config, status),
+                settings,
                 new CleanerProgress(context, segments, status.changed()));
     }
 }

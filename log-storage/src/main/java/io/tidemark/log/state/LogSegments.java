@@ -17,6 +17,7 @@ import io.tidemark.log.segment.Segment;
 public final class LogSegments {
     private final TopicPartition partition;
     private final LogSignal signal;
+    private final RemoteRange remote;
     private final MaintenanceFlag changed;
     private final Object viewLock = new Object();
     /** The log end after recovery. */
@@ -30,7 +31,8 @@ public final class LogSegments {
     /** Number of truncations that began. Written under {@code flushLock}. */
     private volatile long truncations;
 
-    LogSegments(TopicPartition partition, LogStatus status, RecoveredLog recovered) {
+    LogSegments(TopicPartition partition, LogStatus status, RecoveredLog recovered, RemoteRange remote) {
+        this.remote = remote;
         this.partition = partition;
         signal = status.signal();
         changed = status.changed();
@@ -64,6 +66,15 @@ public final class LogSegments {
         return view;
     }
 
+    /** Returns the log start. It is below that of the view if the archive has older records. */
+    public long startOffset() {
+        return remote.startOffset(view.startOffset());
+    }
+
+    public RemoteRange remote() {
+        return remote;
+    }
+
     public LeaderEpochs epochs() {
         return epochs;
     }
@@ -81,7 +92,7 @@ public final class LogSegments {
     public OffsetOutOfRangeException truncated(long offset, long truncationOffset) {
         final LogView now = view;
         return new OffsetOutOfRangeException(
-                partition.toString(), offset, now.startOffset(), now.endOffset(), truncationOffset);
+                partition.toString(), offset, startOffset(), now.endOffset(), truncationOffset);
     }
 
     /** Starts a leader epoch at an offset. */

@@ -7,10 +7,12 @@ import io.tidemark.log.retention.RollPolicy;
 /** Owns the configuration in force for an open log. Thread-safe. */
 public final class LogSettings {
     private final MaintenanceFlag changed;
+    private final SizeLimit sizeLimit;
     private volatile LogConfig config;
     private volatile RetentionRules retentionRules;
 
-    LogSettings(LogConfig config, LogStatus status) {
+    LogSettings(LogConfig config, LogStatus status, SizeLimit sizeLimit) {
+        this.sizeLimit = sizeLimit;
         changed = status.changed();
         this.config = config;
         retentionRules = rulesOf(config);
@@ -24,8 +26,25 @@ public final class LogSettings {
         return config;
     }
 
+    /** Returns what the local disk keeps. */
     public RetentionRules retentionRules() {
-        return retentionRules;
+        final LogConfig now = config;
+        if (!isTiered(now)) {
+            return retentionRules;
+        }
+        final RetentionRules total = totalRetention();
+        return new RetentionRules(
+                Math.min(total.ageMaxMs(), now.remote().localRetentionAge().toMillis()), retentionBytes());
+    }
+
+    /** Returns what the log keeps, on the disk or in its archive. */
+    public RetentionRules totalRetention() {
+        return config.cleanupPolicy().deletes() ? retentionRules : RetentionRules.KEEP_ALL;
+    }
+
+    /** Returns whether a log can delete local records and still read them. */
+    public static boolean isTiered(LogConfig config) {
+        return config.remote().isEnabled() && !config.cleanupPolicy().compacts();
     }
 
     /** Returns the size of a new or merged segment. */
@@ -35,7 +54,11 @@ public final class LogSettings {
 
     /** Returns the size down to which retention deletes, which is {@link Long#MAX_VALUE} if the policy does not. */
     public long retentionBytes() {
-        return config.cleanupPolicy().deletes() ? retentionRules.bytesMax() : Long.MAX_VALUE;
+        final LogConfig now = config;
+        final long total = totalRetention().bytesMax();
+        return isTiered(now)
+                ? Math.min(total, Math.min(now.remote().localRetentionBytes(), sizeLimit.tieredBytesMax()))
+                : total;
     }
 
     /** Replaces the retention of the configuration, until that changes. */

@@ -52,7 +52,8 @@ public final class SizeLimit {
     }
 
     public boolean appliesTo(LogConfig config) {
-        return bytesMax != LogConfig.UNLIMITED && config.cleanupPolicy() == CleanupPolicy.NONE;
+        return bytesMax != LogConfig.UNLIMITED
+                && (config.cleanupPolicy() == CleanupPolicy.NONE || LogSettings.isTiered(config));
     }
 
     public static boolean isUnlimited(LogConfig config, RetentionRules rules) {
@@ -77,7 +78,8 @@ public final class SizeLimit {
             hasRejected.set(true);
             throw new SizeLimitException("the size limit is reached, and cleanup.policy=none deletes nothing: log="
                     + partition + ", data.bytes.max=" + bytesMax + ", undeletableBytes=" + kept + ", batchBytes="
-                    + length + "; nothing of the batch was stored, delete records or raise the limit");
+                    + length + "; nothing of the batch was stored, delete records or raise the limit; a log with an"
+                    + " archive has room again after its upload");
         }
     }
 
@@ -89,6 +91,13 @@ public final class SizeLimit {
         return segmentBytesMax;
     }
 
+    /** Returns the local size of a log with an archive. The rest of its share takes the records that await upload. */
+    public long tieredBytesMax() {
+        return bytesMax == LogConfig.UNLIMITED
+                ? Long.MAX_VALUE
+                : Math.min(bytesMax / 2, segmentBytesMax() * SEGMENTS / 2);
+    }
+
     private synchronized void recount() {
         isStale = false;
         long bytes = 0;
@@ -98,7 +107,7 @@ public final class SizeLimit {
             if (log.isFailed()) {
                 continue;
             }
-            if (!log.config().cleanupPolicy().deletes()) {
+            if (!log.config().cleanupPolicy().deletes() || LogSettings.isTiered(log.config())) {
                 bytes += log.sizeBytes();
                 limited += appliesTo(log.config()) ? 1 : 0;
             } else if (isUnlimited(log.config(), log.retentionRules())) {

@@ -7,12 +7,15 @@ import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.integrity.ArchiveFill;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.integrity.LogSalvage;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.LogEvidence;
+import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.write.FailureMarker;
@@ -149,8 +152,23 @@ final class ClosedLog {
         ALL
     }
 
-    /** Checks every batch, and returns whether it repaired anything. */
-    boolean salvage(Repair repair, Findings findings, DeferredFileCleanup cleanup) throws IOException {
+    /**
+     * Checks every batch, and returns whether it repaired anything.
+     *
+     * @param remote the application's store for the log's archive, if it has passed one
+     */
+    boolean salvage(Repair repair, Findings findings, DeferredFileCleanup cleanup, @Nullable ObjectStore remote)
+            throws IOException {
+        final RemoteFile file = repair == Repair.HARMLESS ? null : RemoteFile.read(fileSystem, logDir.directory());
+        try (ArchiveFill archive = new ArchiveFill(logDir, file, remote)) {
+            final long start = file == null || file.manifest().compacts() ? Long.MAX_VALUE : file.startOffset();
+            return salvageWith(archive, start, repair, findings, cleanup);
+        }
+    }
+
+    private boolean salvageWith(
+            ArchiveFill archive, long remoteStart, Repair repair, Findings findings, DeferredFileCleanup cleanup)
+            throws IOException {
         final long harms = findings.harms();
         final Path directory = logDir.directory();
         long closedSize = store.closedSizeBytes(partition);
@@ -170,7 +188,7 @@ final class ClosedLog {
         // Consumers have seen the offsets below a broker's high watermark, flushed or not.
         final LogEvidence evidence =
                 evidence(0, isOnlyCopy ? 0 : store.offsets().highWatermark(partition));
-        final LogSalvage segments = new LogSalvage(partition, logDir, evidence, findings);
+        final LogSalvage segments = new LogSalvage(partition, logDir, evidence, findings, archive);
         final boolean isCorrupt = segments.check(cleanup) || findings.harms() > harms;
         final boolean isRepaired =
                 isCorrupt && (repair == Repair.ALL || (repair == Repair.HARMLESS && findings.harms() == harms));
@@ -179,7 +197,9 @@ final class ClosedLog {
             segments.repair(repair == Repair.ALL);
             MissingMarker.remove(fileSystem, directory);
         }
-        return (repair != Repair.HARMLESS && salvagePositions(repair, findings, evidence.logStart())) || isRepaired;
+        return (repair != Repair.HARMLESS
+                        && salvagePositions(repair, findings, Math.min(remoteStart, evidence.logStart())))
+                || isRepaired;
     }
 
     /** A position that cannot be verified goes back to the log start, so that its reader misses nothing. */

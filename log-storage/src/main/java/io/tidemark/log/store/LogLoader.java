@@ -78,6 +78,7 @@ public final class LogLoader {
                 config.indexBytes(),
                 config.indexIntervalBytes());
         layout.requireSupported(logDir.directory());
+        ArchiveOpening.requireRestored(fileSystem, logDir.directory());
         final boolean isNew = isOnlyCopy ? !hasExisted(partition, topicId) : !directories.isPresent(partition, topicId);
         if (isNew || !isOnlyCopy) {
             storeMetadata.beginRun();
@@ -140,7 +141,11 @@ public final class LogLoader {
         final Path path = directories.directoryOf(partition);
         if (config.onCorruption() == OnCorruption.SALVAGE) {
             final Findings findings = new Findings();
-            if (closed.salvage(ClosedLog.Repair.ALL, findings, host.cleanup())) {
+            if (closed.salvage(
+                    ClosedLog.Repair.ALL,
+                    findings,
+                    host.cleanup(),
+                    config.remote().store())) {
                 final SalvageReport report = findings.report(false);
                 ClosedLog.warn("the log was corrupt and has been salvaged: directory=" + path + ", lostOffsets="
                         + report.lostOffsets() + describe(report) + ", problems=" + firstOf(report.problems())
@@ -161,7 +166,7 @@ public final class LogLoader {
     /** Corruption in deleted records, or beside the records, need not wait for an operator. */
     private void repairOrReject(ClosedLog closed, CorruptLogException cause) throws IOException {
         final Findings findings = new Findings();
-        if (!closed.salvage(ClosedLog.Repair.HARMLESS, findings, host.cleanup())) {
+        if (!closed.salvage(ClosedLog.Repair.HARMLESS, findings, host.cleanup(), null)) {
             throw new CorruptLogException(problemOf(cause) + describe(findings.report(true)) + advice(), cause);
         }
         ClosedLog.warn("corrupt bytes that hold none of the log's records were removed: "

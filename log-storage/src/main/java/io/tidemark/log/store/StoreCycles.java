@@ -2,12 +2,14 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.DurableFutures;
+import io.tidemark.log.core.LogArchive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.runtime.Scheduler;
 import io.tidemark.log.runtime.Turns;
 import io.tidemark.log.state.StoreClock;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -101,6 +103,10 @@ public final class StoreCycles {
         }
     }
 
+    public Scheduler scheduler() {
+        return background.scheduler();
+    }
+
     public DurableFutures newDurableFutures(OpenLog log) {
         return new DurableFutures(log, background.scheduler(), background.disk().get());
     }
@@ -123,7 +129,7 @@ public final class StoreCycles {
         }
     }
 
-    /** Rolls a large segment of a standalone log, and compacts what a shared log has inherited from earlier runs. */
+    /** Rolls a large standalone segment, compacts what a shared log has inherited, and uploads what is left. */
     public void beforeClose(OpenLog log) {
         if (log.owners().context().isStandalone()
                 && log.owners().status().isUsable()
@@ -141,5 +147,6 @@ public final class StoreCycles {
                 }
             }
         }
+        Optional.ofNullable(log.archive()).ifPresent(LogArchive::finish);
     }
 }

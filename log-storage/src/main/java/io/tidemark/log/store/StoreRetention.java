@@ -11,6 +11,7 @@ import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionDecision;
 import io.tidemark.log.retention.RetentionPolicy;
 import io.tidemark.log.retention.SizeLimitPolicy;
+import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.SizeLimit;
 import io.tidemark.log.thread.Runner;
@@ -138,10 +139,11 @@ public final class StoreRetention {
         final StringJoiner deleted = new StringJoiner(", ");
         long keptBytes = 0;
         for (int i = 0; i < logs.size(); i++) {
-            if (newStart(i, capped) > newStart(i, decisions)) {
+            final LogConfig config = logs.get(i).config();
+            if (newStart(i, capped) > newStart(i, decisions) && !LogSettings.isTiered(config)) {
                 deleted.add(logs.get(i).partition() + "[" + newStart(i, decisions) + ", " + newStart(i, capped) + ")");
             }
-            keptBytes += logs.get(i).config().cleanupPolicy().deletes()
+            keptBytes += config.cleanupPolicy().deletes() && !LogSettings.isTiered(config)
                     ? 0
                     : logs.get(i).sizeBytes();
         }
@@ -154,7 +156,7 @@ public final class StoreRetention {
             nextWarningMs = nowMs + WARNING_INTERVAL_MS;
             warn("records that may not be deleted fill the size limit, so logs with cleanup.policy=none reject writes:"
                     + " data.bytes.max=" + bytesMax + ", undeletableBytes=" + keptBytes
-                    + "; delete records or raise the limit");
+                    + "; delete records or raise the limit; a log with an archive has room again after its upload");
         }
     }
 

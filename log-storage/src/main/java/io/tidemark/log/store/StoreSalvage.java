@@ -151,7 +151,8 @@ public final class StoreSalvage {
                     .salvage(
                             isDryRun ? ClosedLog.Repair.NONE : ClosedLog.Repair.ALL,
                             findings,
-                            new DeferredFileCleanup());
+                            new DeferredFileCleanup(),
+                            null);
         }
         // Any other log takes the id that its application gives at the next open.
         if (lacksId && !isDryRun && partition.equals(DirectoryLayout.STANDALONE) && fileSystem.isDirectory(path)) {

@@ -1,5 +1,6 @@
 package io.tidemark.log.tail;
 
+import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.format.BatchDescriptor;
 import org.agrona.DirectBuffer;
@@ -48,7 +49,7 @@ public final class BackwardSearch {
                 }
                 low = next;
             } catch (final StorageException e) {
-                if (from == high - 1) {
+                if (from == high - 1 || e instanceof RemoteStoreException) {
                     throw e;
                 }
                 low = from;

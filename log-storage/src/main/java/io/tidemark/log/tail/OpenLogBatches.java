@@ -85,7 +85,7 @@ public final class OpenLogBatches implements BatchSource {
                 throw segments.truncated(offset, truncatedTo);
             }
         }
-        return view.startOffset();
+        return segments.startOffset();
     }
 
     @Override
@@ -96,7 +96,7 @@ public final class OpenLogBatches implements BatchSource {
     @Override
     public OffsetOutOfRangeException outOfRange(long offset) {
         final LogView view = segments.view();
-        return new OffsetOutOfRangeException(name(), offset, view.startOffset(), view.endOffset());
+        return new OffsetOutOfRangeException(name(), offset, segments.startOffset(), view.endOffset());
     }
 
     @Override

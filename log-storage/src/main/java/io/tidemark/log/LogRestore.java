@@ -1,0 +1,219 @@
+package io.tidemark.log;
+
+import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.checkpoint.SettingsFile;
+import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.recovery.UnfinishedDirectory;
+import io.tidemark.log.remote.RemoteAccess;
+import io.tidemark.log.remote.RemoteFile;
+import io.tidemark.log.state.StoreClock;
+import io.tidemark.log.store.ArchiveOpening;
+import io.tidemark.log.store.DirectoryLayout;
+import io.tidemark.log.store.LogDirectories;
+import io.tidemark.log.upload.Claim;
+import io.tidemark.log.upload.Manifest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds a log from an archive. A marker in the log's directory keeps it from being opened until everything is durable,
+ * and lets a later attempt start over. Single use, one thread.
+ */
+final class LogRestore {
+    private static final LogConfig KEEP_ALL =
+            LogConfig.builder().cleanupPolicy(CleanupPolicy.NONE).build();
+
+    private final LogStore store;
+    private final TopicPartition partition;
+    private final RemoteAccess access;
+    private final String location;
+    private final RemoteLog.Progress progress;
+    private final FileSystem fileSystem;
+    private final Path directory;
+    private final PositionsFile positions;
+
+    LogRestore(
+            LogStore store,
+            TopicPartition partition,
+            RemoteAccess access,
+            String location,
+            RemoteLog.Progress progress) {
+        this.store = store;
+        this.partition = partition;
+        this.access = access;
+        this.location = location;
+        this.progress = progress;
+        fileSystem = store.fileSystem();
+        directory = store.directoryOf(partition);
+        positions = new PositionsFile(fileSystem, DirectoryLayout.positionsOf(partition, directory));
+    }
+
+    /** Makes the log the writer of the archive. Downloads records only if the log is compacted. */
+    RemoteSummary takeOver() {
+        ArchiveOpening.requireOutside(location, directory.resolveSibling(""));
+        try {
+            final Manifest manifest;
+            try (Log log = begin()) {
+                manifest = claim(log);
+                final long from = manifest.compacts() ? manifest.startOffset() : manifest.endOffset();
+                download(log, manifest, from, manifest.endOffset());
+            }
+            new RemoteFile(location, 0, manifest).write(fileSystem, directory);
+            final RemoteSummary restored = summaryOf(location, manifest, manifest.endOffset());
+            finish(
+                    restored,
+                    SettingsFile.apply(manifest.settings(), LogConfig.builder())
+                            .remote(location)
+                            .build());
+            return restored;
+        } catch (final IOException e) {
+            throw LogDirectories.failed("log cannot be restored", directory, e);
+        }
+    }
+
+    private Manifest claim(Log log) {
+        final StoreClock clock = log.core().owners().context().storeClock();
+        final String run = RemoteAccess.newRun(fileSystem);
+        try {
+            access.probe(run);
+            return new Claim(
+                            access.store(),
+                            store.topicIdOf(partition).orElseThrow().toString(),
+                            run)
+                    .takeOver(clock.nowMs(), clock.wallClock().time())
+                    .manifest();
+        } catch (final IOException e) {
+            throw RemoteAccess.failed("the archive cannot be taken over", access.store(), e);
+        }
+    }
+
+    /** Makes the log a separate copy of the records below an offset. */
+    RemoteSummary copy(Manifest manifest, long endOffset, Supplier<Manifest> current) {
+        try {
+            final RemoteSummary copied;
+            try (Log log = begin()) {
+                download(log, manifest, manifest.startOffset(), endOffset);
+                copied = summaryOf(location, manifest, log.logEndOffset());
+            } catch (final OffsetOutOfRangeException e) {
+                throw changed(e);
+            }
+            // Values from the old objects could lack their tombstones from the new ones.
+            if (!current.get()
+                    .contents()
+                    .compaction()
+                    .equals(manifest.contents().compaction())) {
+                throw changed(null);
+            }
+            final Map<String, String> settings = new HashMap<>(manifest.settings());
+            settings.keySet().retainAll(SettingsFile.valuesOf(KEEP_ALL).keySet());
+            finish(copied, SettingsFile.apply(settings, LogConfig.builder()).build());
+            return copied;
+        } catch (final IOException e) {
+            throw LogDirectories.failed("log cannot be copied", directory, e);
+        }
+    }
+
+    static RemoteSummary summaryOf(String location, Manifest manifest, long endOffset) {
+        final Map<String, Long> positions = new TreeMap<>(manifest.positions());
+        positions.replaceAll((name, offset) -> Math.min(offset, endOffset));
+        return new RemoteSummary(
+                location,
+                manifest.startOffset(),
+                endOffset,
+                manifest.contents().bytes(),
+                Instant.ofEpochMilli(manifest.clock().wallMs()),
+                manifest.writer().generation(),
+                manifest.settings(),
+                positions);
+    }
+
+    private RemoteStoreException changed(@Nullable Throwable cause) {
+        return new RemoteStoreException(
+                "the writer has deleted or compacted records during the copy: location=" + location + "; copy again",
+                cause);
+    }
+
+    /** Replaces an empty or unfinished log with a new one, which has a new topic id and is marked. */
+    private Log begin() throws IOException {
+        if (store.isOpen(partition)) {
+            throw new IllegalStateException("log is open: log=" + partition + "; close it first");
+        }
+        if (!fileSystem.exists(LogFile.RESTORING.in(directory)) && isUsed()) {
+            throw new IllegalArgumentException("the directory already has a log: directory=" + directory
+                    + "; nothing was changed, restore into an empty directory");
+        }
+        fileSystem.delete(positions.path());
+        store.delete(partition, store.topicIdOf(partition).orElseGet(store::newId));
+        final Log log = store.openStandalone(partition, KEEP_ALL, false);
+        try {
+            SmallFile.replace(fileSystem, LogFile.RESTORING.in(directory), "");
+            return log;
+        } catch (final IOException | RuntimeException e) {
+            log.close();
+            throw e;
+        }
+    }
+
+    private boolean isUsed() throws IOException {
+        for (final Path file : fileSystem.isDirectory(directory) ? fileSystem.list(directory) : List.<Path>of()) {
+            final String name = file.getFileName().toString();
+            final long baseOffset = LogFile.SEGMENT.offsetOf(name);
+            if (baseOffset > 0
+                    || (baseOffset == 0 && !UnfinishedDirectory.isOfAnEmptyLog(fileSystem, file))
+                    || LogFile.inLogDirectory(name) == null
+                    || LogFile.DAMAGED.matches(name)
+                    || LogFile.REMOTE.matches(name)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void download(Log log, Manifest manifest, long fromOffset, long endOffset) throws IOException {
+        final ByteMeter meter = new ByteMeter(
+                progress, fromOffset < endOffset ? manifest.contents().bytes() : 0);
+        if (fromOffset > 0) {
+            log.truncateFullyAndStartAt(fromOffset);
+        }
+        access.reader().forEach(manifest, fromOffset, endOffset, (buffer, index, size) -> {
+            if (BatchDescriptor.baseOffset(buffer, index) < log.logEndOffset() && log.sizeBytes() == 0) {
+                // The log starts within its first batch.
+                log.truncateFullyAndStartAt(BatchDescriptor.baseOffset(buffer, index));
+            }
+            log.appendReplicated(buffer, index, size, Integer.MAX_VALUE);
+            meter.add(size);
+        });
+        final int epoch = manifest.contents().last().leaderEpoch();
+        if (endOffset == manifest.endOffset() && log.logEndOffset() < endOffset) {
+            // Compaction has removed the last records, whose offsets must not be reused.
+            final byte[] empty = LostBatch.encodeEmpty(endOffset - 1, endOffset, Math.max(0, epoch));
+            log.appendReplicated(new UnsafeBuffer(empty), 0, empty.length, Integer.MAX_VALUE);
+        }
+        log.deleteRecordsBefore(fromOffset);
+        log.inheritTombstoneRemoval(Math.min(manifest.contents().compaction().removedBelow(), log.logEndOffset()));
+        meter.finish();
+    }
+
+    private void finish(RemoteSummary summary, LogConfig config) throws IOException {
+        if (!summary.positions().isEmpty()) {
+            positions.write(summary.positions());
+        }
+        final Map<String, String> before = SettingsFile.read(fileSystem, directory);
+        final long generation = before == null ? 1 : SettingsFile.takeGeneration(before);
+        SettingsFile.write(fileSystem, directory, SettingsFile.valuesOf(config), generation + 1);
+        fileSystem.delete(LogFile.RESTORING.in(directory));
+        fileSystem.syncDirectory(directory);
+    }
+}

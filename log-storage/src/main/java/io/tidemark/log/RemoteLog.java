@@ -1,0 +1,180 @@
+package io.tidemark.log;
+
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
+import io.tidemark.log.integrity.Findings;
+import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.remote.RemoteAccess;
+import io.tidemark.log.store.ArchiveOpening;
+import io.tidemark.log.store.DirectoryLayout;
+import io.tidemark.log.upload.DamagedObjectException;
+import io.tidemark.log.upload.Manifest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.function.Function;
+
+/**
+ * The archive of a standalone log, seen from outside that log; see {@link LogConfig.Builder#remote(String)}. Only
+ * {@code restore} writes to it, so the other methods may be used while the log is running. Not thread-safe.
+ *
+ * <p>Methods throw {@link RemoteStoreException} if the store cannot be reached or has no archive at the location. An
+ * interrupted restore or copy leaves a log that does not open, and can be run again.
+ */
+public final class RemoteLog implements AutoCloseable {
+    /** Receives the progress of a download, on the calling thread. */
+    @FunctionalInterface
+    public interface Progress {
+        /** Called about every MiB, and at the end with equal numbers. */
+        void update(long doneBytes, long totalBytes);
+    }
+
+    private final RemoteAccess access;
+    private final String location;
+    private Progress progress = (doneBytes, totalBytes) -> {};
+
+    private RemoteLog(RemoteConfig config) {
+        JvmFlags.require();
+        location = config.location();
+        access = new RemoteAccess(() -> config, new SystemFileSystem(), null);
+    }
+
+    /** Opens a directory or a URI such as {@code s3://bucket/prefix}, without contacting the store. */
+    public static RemoteLog open(String location) {
+        return new RemoteLog(LogConfig.builder().remote(location).build().remote());
+    }
+
+    /** Like {@link #open(String)}, with a store that the application closes afterwards. */
+    public static RemoteLog open(ObjectStore store) {
+        return new RemoteLog(LogConfig.builder().remote(store).build().remote());
+    }
+
+    /** Sets what receives the progress of later calls, and returns this. */
+    public RemoteLog onProgress(Progress listener) {
+        progress = Objects.requireNonNull(listener, "listener");
+        return this;
+    }
+
+    /** Returns what the archive holds. Reads only its manifest. */
+    public RemoteSummary describe() {
+        final Manifest manifest = manifest();
+        return LogRestore.summaryOf(location, manifest, manifest.endOffset());
+    }
+
+    private Manifest manifest() {
+        try {
+            final Manifest.Stored found = Manifest.read(access.store());
+            if (found == null) {
+                throw new RemoteStoreException(
+                        "the location has no archive: location=" + location + ", missingKey=" + Manifest.KEY
+                                + "; pass the location that the log was opened with",
+                        null);
+            }
+            return found.manifest();
+        } catch (final IOException e) {
+            throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
+        }
+    }
+
+    /** Downloads and checks every record. Reports each missing or corrupt object, and the offsets that are lost. */
+    public SalvageReport verify() {
+        final Manifest manifest = manifest();
+        final Findings findings = new Findings();
+        final ByteMeter meter = new ByteMeter(progress, manifest.contents().bytes());
+        final long[] next = {manifest.startOffset()};
+        while (next[0] < manifest.endOffset()) {
+            try {
+                access.reader().forEach(manifest, next[0], manifest.endOffset(), (buffer, index, size) -> {
+                    final long end = BatchDescriptor.lastOffset(buffer, index) + 1;
+                    if (LostBatch.is(buffer, index)) {
+                        findings.lost(
+                                DirectoryLayout.STANDALONE,
+                                Math.max(next[0], BatchDescriptor.baseOffset(buffer, index)),
+                                end);
+                    }
+                    next[0] = end;
+                    meter.add(size);
+                });
+                next[0] = manifest.endOffset();
+            } catch (final DamagedObjectException e) {
+                findings.problem(String.valueOf(e.getMessage()));
+                findings.lost(DirectoryLayout.STANDALONE, next[0], e.nextOffset());
+                next[0] = e.nextOffset();
+            } catch (final OffsetOutOfRangeException e) {
+                // The writer's retention has overtaken the check.
+                next[0] = e.logStartOffset();
+            } catch (final IOException e) {
+                throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
+            }
+        }
+        meter.finish();
+        return findings.report(true);
+    }
+
+    /** See {@link Log#restore}. */
+    public RemoteSummary restore(Path dir) {
+        // A wrong location leaves no directory behind.
+        manifest();
+        return inStandalone(dir, LogRestore::takeOver);
+    }
+
+    /** Like {@link #restore(Path)}, for the log that {@link LogStore#openShared} then opens under a name. */
+    public RemoteSummary restore(LogStore store, String name) {
+        manifest();
+        return new LogRestore(store, new TopicPartition(name, 0), access, location, progress).takeOver();
+    }
+
+    /**
+     * Downloads the records below an offset into a separate log without an archive, with the settings and positions.
+     * The log that writes the archive is not affected. A batch is never split, so the copy may end earlier.
+     *
+     * @param endOffset exclusive; {@link Long#MAX_VALUE} for all records
+     * @throws IllegalArgumentException if the archive does not reach the offset, compaction has removed records that
+     *     were current at it, or the directory has a log with records
+     * @throws CorruptLogException if an object is missing or corrupt
+     */
+    public RemoteSummary copyTo(Path dir, long endOffset) {
+        final Manifest manifest = manifest();
+        return copy(dir, manifest, endOffset == Long.MAX_VALUE ? manifest.endOffset() : endOffset);
+    }
+
+    /** Like {@link #copyTo(Path, long)}, up to the first record whose timestamp is after a time. */
+    public RemoteSummary copyTo(Path dir, Instant time) {
+        final Manifest manifest = manifest();
+        final long after =
+                access.reader().offsetForTimestamp(manifest, 0, manifest.endOffset(), time.toEpochMilli() + 1);
+        if (after == manifest.startOffset()) {
+            throw new IllegalArgumentException("the first record of the archive is after the time: location=" + location
+                    + ", time=" + time + "; choose a later time");
+        }
+        return copy(dir, manifest, after == Log.NO_OFFSET ? manifest.endOffset() : after);
+    }
+
+    private RemoteSummary copy(Path dir, Manifest manifest, long endOffset) {
+        final Manifest.Compaction compaction = manifest.contents().compaction();
+        final long lowest =
+                Math.max(manifest.startOffset(), Math.min(compaction.cleanedOffset(), manifest.endOffset()));
+        if (endOffset < lowest || endOffset > manifest.endOffset()) {
+            throw new IllegalArgumentException("the archive cannot be copied up to the offset: location=" + location
+                    + ", offset=" + endOffset + "; choose one from " + lowest + " to " + manifest.endOffset()
+                    + (lowest > manifest.startOffset() ? ", because compaction has removed earlier values" : ""));
+        }
+        return inStandalone(dir, restore -> restore.copy(manifest, endOffset, this::manifest));
+    }
+
+    private RemoteSummary inStandalone(Path dir, Function<LogRestore, RemoteSummary> action) {
+        ArchiveOpening.requireOutside(location, dir);
+        DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, DirectoryLayout.STANDALONE);
+        try (LogStore store = LogStore.open(dir, LogStoreConfig.defaults())) {
+            return action.apply(new LogRestore(store, DirectoryLayout.STANDALONE, access, location, progress));
+        }
+    }
+
+    /** Releases the connections and threads. */
+    @Override
+    public void close() {
+        access.close();
+    }
+}

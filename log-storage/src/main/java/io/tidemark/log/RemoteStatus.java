@@ -1,0 +1,36 @@
+package io.tidemark.log;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a log's uploads at one moment; see {@link Log#remoteStatus()}.
+ *
+ * @param state what the uploader is doing
+ * @param location where the archive is
+ * @param localStartOffset the first offset on the local disk
+ * @param remoteEndOffset the restore point: the records below it are in the archive
+ * @param lagOffsets the number of offsets from the restore point to the log end
+ * @param lag about how long the oldest of them has waited in this run; zero if there is none
+ * @param error why the uploader is retrying or fenced; null otherwise
+ */
+public record RemoteStatus(
+        State state,
+        String location,
+        long localStartOffset,
+        long remoteEndOffset,
+        long lagOffsets,
+        Duration lag,
+        @Nullable StorageException error) {
+    /** What the uploader is doing. */
+    public enum State {
+        /** The store has not replied since the log was opened. */
+        CONNECTING,
+        /** The last attempt succeeded. */
+        ACTIVE,
+        /** The last attempt failed, and will be repeated. */
+        RETRYING,
+        /** Uploads have stopped for good; see {@link WriterFencedException}. */
+        FENCED
+    }
+}

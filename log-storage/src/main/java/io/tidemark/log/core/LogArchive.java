@@ -1,0 +1,258 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.RemoteStatus;
+import io.tidemark.log.RemoteStoreException;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.WriterFencedException;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.StoreLocation;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.remote.RemoteAccess;
+import io.tidemark.log.remote.RemoteFile;
+import io.tidemark.log.runtime.Job;
+import io.tidemark.log.runtime.Scheduler;
+import io.tidemark.log.state.LogContext;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.upload.Claim;
+import io.tidemark.log.upload.LocalState;
+import io.tidemark.log.upload.Manifest;
+import io.tidemark.log.write.LogFlusher;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Connects a standalone log to its archive, and uploads in the background until the log closes. Thread-safe. */
+public final class LogArchive {
+    private static final long RETRY_MS_MIN = 20;
+    private static final long RETRY_MS_MAX = 5_000;
+    private static final long CLOSE_NS = 10_000_000_000L;
+
+    /** A store that is failing gets one short attempt. */
+    private static final long CLOSE_RETRYING_NS = 1_000_000_000;
+
+    /** The logs of one host share a queue, so that one that hangs delays no other. */
+    private record Queue(String host) {}
+
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final LogFlusher flusher;
+    private final RemoteAccess access;
+    private final UploadSource source;
+    private final UploadProgress progress;
+    private final Claim claim;
+    private final UploadRounds rounds;
+    private final Scheduler scheduler;
+    private final String location;
+    private volatile @Nullable Job job;
+    private volatile boolean isStopped;
+
+    /** Owned by the job. */
+    private long retryMs = RETRY_MS_MIN;
+
+    /** Opens the configured store, without contacting it. */
+    public LogArchive(OpenLog log, UUID topicId, Path positionsDirectory, Scheduler scheduler) {
+        final LogOwners owners = log.owners();
+        context = owners.context();
+        status = owners.status();
+        segments = owners.segments();
+        flusher = log.flusher();
+        this.scheduler = scheduler;
+        location = log.config().remote().location();
+        final FileSystem fileSystem = context.files().fileSystem();
+        access = new RemoteAccess(
+                () -> log.config().remote(),
+                fileSystem,
+                LogFile.REMOTE_CACHE.in(context.files().directory()));
+        source = new UploadSource(owners, log.reader(), positionsDirectory);
+        progress = new UploadProgress(owners);
+        claim = new Claim(access.store(), topicId.toString(), RemoteAccess.newRun(fileSystem));
+        rounds = new UploadRounds(owners, flusher, source, progress, claim);
+    }
+
+    /**
+     * Attaches the log. A location that it has not used before is checked and claimed at once, so that a wrong one is
+     * an error and is not stored. The caller holds the flush lock.
+     */
+    public void attach(@Nullable RemoteFile known) throws IOException {
+        if (known != null) {
+            segments.remote().attach(known, access.reader(), segments.view().endOffset());
+        }
+        if (known == null || !known.location().equals(location)) {
+            flusher.flush();
+            final Manifest.Stored claimed = claimNewLocation(known);
+            final RemoteFile file =
+                    new RemoteFile(location, known == null ? 0 : known.deletedBelow(), claimed.manifest());
+            file.write(context.files().fileSystem(), context.files().directory());
+            segments.remote().attach(file, access.reader(), segments.view().endOffset());
+            rounds.begin(claimed);
+        }
+    }
+
+    private Manifest.Stored claimNewLocation(@Nullable RemoteFile known) {
+        try {
+            final Manifest.Stored found = Manifest.read(claim.store());
+            if (found != null && !claim.isOwn(found.manifest(), known == null ? null : known.manifest())) {
+                throw new WriterFencedException("the location has the archive of another log: location=" + location
+                        + ", directory=" + context.files().directory()
+                        + "; to continue that log, use Log.restore or 'tidemark remote restore', otherwise choose"
+                        + " another location");
+            }
+            if (found == null
+                    && known != null
+                    && segments.startOffset() < segments.view().startOffset()) {
+                throw new IllegalArgumentException(
+                        "the log has records that only its archive has: location=" + known.location() + ", newLocation="
+                                + location + "; copy the archive to the new location first");
+            }
+            access.probe(claim.run());
+            return found == null
+                    ? claim.create(source.state())
+                    : claim.resume(
+                            known == null ? null : known.manifest(),
+                            segments.view().endOffset(),
+                            source.state(),
+                            source);
+        } catch (final IOException e) {
+            throw RemoteAccess.failed("the store must be reachable when a log first uses it", claim.store(), e);
+        }
+    }
+
+    /** Starts the uploads. */
+    public void start() {
+        final String host = StoreLocation.isDirectory(location)
+                ? ""
+                : String.valueOf(URI.create(location).getAuthority());
+        final Job added = scheduler.add(new Queue(host), this::run);
+        job = added;
+        scheduler.wake(added);
+    }
+
+    private long run() {
+        if (isStopped || progress.isFenced()) {
+            return Job.NEVER;
+        }
+        try {
+            final long delayMs = rounds.step();
+            retryMs = RETRY_MS_MIN;
+            // The scheduler may extend a delay by an eighth, and cannot add a very long one to its time.
+            return TimeUnit.MILLISECONDS.toNanos(Math.min(delayMs - delayMs / 8, TimeUnit.HOURS.toMillis(1)));
+        } catch (final WriterFencedException e) {
+            segments.remote().fence();
+            progress.failed(e);
+            return Job.NEVER;
+        } catch (final IOException | RuntimeException | Error e) {
+            progress.failed(
+                    e instanceof StorageException known
+                            ? known
+                            : RemoteAccess.failed("upload failed", claim.store(), e));
+            retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
+            return TimeUnit.MILLISECONDS.toNanos(retryMs);
+        }
+    }
+
+    /** Lets the uploader see a changed interval or a finished compaction. */
+    public void wake() {
+        final Job started = job;
+        if (started != null) {
+            scheduler.wake(started);
+        }
+    }
+
+    /** Uploads a segment that has rolled without waiting for the interval, because only that frees the disk. */
+    void maintain() {
+        if (segments.view().active().baseOffset() > segments.remote().safeBelow() && progress.isActive()) {
+            wake();
+        }
+    }
+
+    public RemoteStatus status() {
+        return progress.status();
+    }
+
+    /** See {@code Log.upload}. Optionally gives up at the first failure. */
+    public long upload(Duration timeout, boolean endsAtFailure) throws InterruptedException {
+        flusher.flush();
+        final long ticket = progress.request(false);
+        wake();
+        final boolean isServed = progress.awaitRound(ticket, TimeUnit.NANOSECONDS.convert(timeout), endsAtFailure);
+        final RemoteStatus now = status();
+        if (isServed) {
+            return now.remoteEndOffset();
+        }
+        status.requireOpen();
+        final StorageException cause = now.error();
+        if (cause instanceof WriterFencedException) {
+            throw new WriterFencedException(String.valueOf(cause.getMessage()));
+        }
+        throw new RemoteStoreException(
+                "the upload has not finished, and continues in the background: log=" + context.partition()
+                        + ", remoteEndOffset=" + now.remoteEndOffset() + ", lagOffsets=" + now.lagOffsets() + "; "
+                        + (cause == null ? "location=" + location : cause.getMessage()),
+                cause);
+    }
+
+    /** Waits until the store has said what it has, or has failed. Keeps the interrupt flag. */
+    void awaitFirstReply() {
+        try {
+            progress.awaitFirstReply(CLOSE_NS);
+        } catch (final InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Uploads what is left, within a time limit, and warns if that fails. Keeps the interrupt flag. */
+    public void finish() {
+        if (job == null || isStopped || status.isClosed() || isUploaded()) {
+            return;
+        }
+        final long timeoutNs = progress.isRetrying() ? CLOSE_RETRYING_NS : CLOSE_NS;
+        final long ticket = progress.request(true);
+        wake();
+        boolean isInterrupted = Thread.interrupted();
+        boolean isServed = false;
+        try {
+            isServed = progress.awaitRound(ticket, timeoutNs, true);
+        } catch (final InterruptedException e) {
+            isInterrupted = true;
+        }
+        if (!isServed) {
+            progress.log(
+                    Level.WARNING,
+                    "the log closes before its upload has finished, which its next open continues: location=" + location
+                            + ", remoteEndOffset=" + status().remoteEndOffset() + ", logEndOffset="
+                            + segments.view().endOffset());
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean isUploaded() {
+        final Manifest manifest = segments.remote().file().manifest();
+        final LocalState state = source.state();
+        return manifest.endOffset() == segments.view().endOffset()
+                && manifest.startOffset() >= state.deletedBelow()
+                && manifest.positions().equals(state.positions())
+                && manifest.settings().equals(state.settings());
+    }
+
+    /** Ends all requests and waits for the job. Idempotent. The caller does not hold the flush lock. */
+    void stop() {
+        isStopped = true;
+        progress.close();
+        access.abort();
+        final Job started = job;
+        if (started != null) {
+            scheduler.cancel(started);
+        }
+        access.close();
+    }
+}

@@ -1,0 +1,166 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.remote.RemoteAccess;
+import io.tidemark.log.state.FlushPoint;
+import io.tidemark.log.state.LogOwners;
+import io.tidemark.log.state.LogSegments;
+import io.tidemark.log.state.LogSettings;
+import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.state.StoreClock;
+import io.tidemark.log.upload.Claim;
+import io.tidemark.log.upload.EntryTree;
+import io.tidemark.log.upload.LocalState;
+import io.tidemark.log.upload.Manifest;
+import io.tidemark.log.upload.Uploader;
+import io.tidemark.log.write.LogFlusher;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a log's {@link Uploader} takes which step. A round flushes the log and uploads it up to that end. It
+ * begins when the interval has passed, a segment has rolled or the application asks. Belongs to one job.
+ */
+final class UploadRounds {
+    private static final long NO_ROUND = -1;
+
+    /** An idle log asks the store at most this often whether it is still the writer. */
+    private static final long CHECK_MS_MIN = 1_000;
+
+    private static final long MAINTENANCE_RETRY_MS = 30_000;
+
+    private final LogStatus status;
+    private final LogSegments segments;
+    private final FlushPoint flushPoint;
+    private final LogSettings settings;
+    private final StoreClock clock;
+    private final LogFlusher flusher;
+    private final UploadSource source;
+    private final UploadProgress progress;
+    private final Claim claim;
+    private @Nullable Uploader uploader;
+    private long target = NO_ROUND;
+    private long ticket;
+    private long roundMs;
+    private long checkedMs;
+    private long maintainAtMs = Long.MIN_VALUE;
+
+    UploadRounds(LogOwners owners, LogFlusher flusher, UploadSource source, UploadProgress progress, Claim claim) {
+        status = owners.status();
+        segments = owners.segments();
+        flushPoint = owners.flushPoint();
+        settings = owners.settings();
+        clock = owners.context().storeClock();
+        this.flusher = flusher;
+        this.source = source;
+        this.progress = progress;
+        this.claim = claim;
+        roundMs = clock.nowMs();
+        checkedMs = roundMs;
+    }
+
+    /** Continues after a claim of this run. */
+    Uploader begin(Manifest.Stored claimed) {
+        final Uploader begun = new Uploader(claim.store(), new EntryTree(claim.store()), source, claimed);
+        synchronized (status.flushLock()) {
+            segments.remote().limitTruncation(claimed.manifest().endOffset());
+        }
+        uploader = begun;
+        return begun;
+    }
+
+    /** Takes the steps that are due, and returns the milliseconds until the next. */
+    long step() throws IOException {
+        final Uploader writer = uploader != null
+                ? uploader
+                : begin(claim.resume(
+                        segments.remote().file().manifest(), segments.recoveredEnd(), source.state(), source));
+        final long intervalMs = settings.config().remote().uploadInterval().toMillis();
+        // The manifest must have the cleanup policy before compaction may begin.
+        if (progress.isConnecting()) {
+            writer.refresh(source.state());
+        }
+        if (progress.isRetrying()) {
+            maintainAtMs = Long.MIN_VALUE;
+        }
+        if (target == NO_ROUND
+                && (progress.isRequested()
+                        || progress.isRetrying()
+                        || hasRolled(writer.manifest())
+                        || clock.nowMs() - roundMs >= intervalMs)) {
+            beginRound();
+        }
+        try {
+            if (target != NO_ROUND) {
+                continueRound(writer);
+            }
+        } finally {
+            segments.remote().confirm(writer.manifest());
+        }
+        if (target != NO_ROUND && writer.manifest().endOffset() >= target) {
+            target = NO_ROUND;
+            progress.served(ticket, roundMs);
+        }
+        progress.succeeded();
+        return maintain(writer) || target != NO_ROUND || progress.isRequested() || hasRolled(writer.manifest())
+                ? 0
+                : Math.max(0, intervalMs - (clock.nowMs() - roundMs));
+    }
+
+    private boolean hasRolled(Manifest manifest) {
+        return !status.isFailed() && segments.view().active().baseOffset() > manifest.endOffset();
+    }
+
+    private void beginRound() {
+        ticket = progress.requested();
+        roundMs = clock.nowMs();
+        // A log that has failed still uploads what it had flushed.
+        if (!status.isFailed()) {
+            flusher.flush();
+        }
+        target = flushPoint.flushedOffset();
+    }
+
+    private void continueRound(Uploader writer) throws IOException {
+        final LocalState state = source.stateForUpload();
+        try {
+            if (writer.upload(state)) {
+                checkedMs = clock.nowMs();
+                return;
+            }
+        } catch (final IOException | OffsetOutOfRangeException e) {
+            if (segments.view().startOffset()
+                    > Math.max(state.startOffset(), writer.manifest().endOffset())) {
+                // The application has deleted the records meanwhile.
+                return;
+            }
+            throw e;
+        }
+        if (!writer.refresh(state)
+                && (progress.isRequested() || progress.isRetrying() || clock.nowMs() - checkedMs >= CHECK_MS_MIN)) {
+            writer.check();
+            checkedMs = clock.nowMs();
+        }
+        // A truncation may have lowered the end.
+        target = Math.min(target, writer.manifest().endOffset());
+    }
+
+    /** A store that refuses deletions or listings still takes uploads. */
+    private boolean maintain(Uploader writer) throws IOException {
+        if (clock.nowMs() < maintainAtMs || progress.isClosing()) {
+            return false;
+        }
+        try {
+            final boolean hasWorked = writer.maintain(source.state());
+            segments.remote().confirm(writer.manifest());
+            progress.maintained(null);
+            return hasWorked;
+        } catch (final IOException | CorruptLogException | OffsetOutOfRangeException e) {
+            maintainAtMs = clock.nowMs() + MAINTENANCE_RETRY_MS;
+            progress.maintained(
+                    RemoteAccess.failed("the cleanup of the archive failed, and is repeated", claim.store(), e));
+            return false;
+        }
+    }
+}

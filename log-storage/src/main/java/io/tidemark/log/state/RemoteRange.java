@@ -1,0 +1,135 @@
+package io.tidemark.log.state;
+
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.remote.RemoteFile;
+import io.tidemark.log.remote.RemoteReader;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.upload.Manifest;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns what a log knows about its archive: which offsets can be read from it, and which may therefore be deleted from
+ * the disk. Thread-safe; changes take the flush lock.
+ */
+public final class RemoteRange {
+    private final LogContext context;
+    private final LogStatus status;
+    private final LogSettings settings;
+
+    /** Null without an archive. */
+    private volatile @Nullable Attached attached;
+
+    private volatile long safeBelow = Long.MAX_VALUE;
+    private volatile long truncationFloor;
+
+    /** Whether the file is behind {@link #attached}. Guarded by the flush lock. */
+    private boolean isUnwritten;
+
+    /** {@code source} stands for the segment of a remote read. */
+    private record Attached(RemoteFile file, RemoteReader reader, Segment source) {}
+
+    RemoteRange(LogContext context, LogStatus status, LogSettings settings) {
+        this.context = context;
+        this.status = status;
+        this.settings = settings;
+    }
+
+    /** Connects the log to its archive while it opens. Nothing is safe until {@link #confirm}. */
+    public void attach(RemoteFile file, RemoteReader reader, long logEndOffset) {
+        final Segment source = Segment.empty(context.files(), 0);
+        source.allowGaps();
+        safeBelow = 0;
+        truncationFloor = logEndOffset;
+        attached = new Attached(file, reader, source);
+    }
+
+    public boolean isEnabled() {
+        return attached != null;
+    }
+
+    public RemoteFile file() {
+        return Objects.requireNonNull(attached).file;
+    }
+
+    public RemoteReader reader() {
+        return Objects.requireNonNull(attached).reader;
+    }
+
+    public Segment source() {
+        return Objects.requireNonNull(attached).source;
+    }
+
+    /** Returns the log start, given the first offset on the disk. A compacted log has all its records there. */
+    public long startOffset(long localStartOffset) {
+        final Attached now = attached;
+        return now == null || settings.config().cleanupPolicy().compacts()
+                ? localStartOffset
+                : Math.min(localStartOffset, now.file.startOffset());
+    }
+
+    /** Returns the offset from which retention and compaction must leave the records alone. */
+    public long safeBelow() {
+        return safeBelow;
+    }
+
+    /** Records a manifest that this run has written. The log needs no disk space to free some by it. */
+    public void confirm(Manifest manifest) throws IOException {
+        synchronized (status.flushLock()) {
+            final Attached now = Objects.requireNonNull(attached);
+            if (!status.isUsable() || (!isUnwritten && manifest.equals(now.file.manifest()))) {
+                return;
+            }
+            final RemoteFile next = new RemoteFile(now.file.location(), now.file.deletedBelow(), manifest);
+            attached = new Attached(next, now.reader, now.source);
+            isUnwritten = true;
+            try {
+                store(next);
+            } catch (final NoSpaceException e) {
+                if (manifest.compacts()) {
+                    // The next claim could not compare a compacted batch.
+                    throw e;
+                }
+            }
+            safeBelow = manifest.endOffset();
+        }
+        status.changed().set();
+    }
+
+    /** Stops retention and compaction, because the archive no longer belongs to this log. */
+    public void fence() {
+        safeBelow = 0;
+    }
+
+    private void store(RemoteFile file) throws IOException {
+        file.write(context.files().fileSystem(), context.files().directory());
+        isUnwritten = false;
+    }
+
+    /** Deletes records from the archive, with the next upload. The caller holds the flush lock and has flushed them. */
+    public void deleteBelow(long offset) throws IOException {
+        final Attached now = attached;
+        if (now != null && offset > now.file.deletedBelow()) {
+            final RemoteFile next = new RemoteFile(now.file.location(), offset, now.file.manifest());
+            store(next);
+            attached = new Attached(next, now.reader, now.source);
+        }
+    }
+
+    /** Says that the archive has, or may get, the records below an offset and no others. Requires the flush lock. */
+    public void limitTruncation(long offset) {
+        truncationFloor = offset;
+    }
+
+    /** Rejects a truncation that would change the archive. Requires the flush lock. */
+    public void requireTruncatable(long offset, boolean isFull, long logEndOffset) {
+        final Attached now = attached;
+        final long floor = now == null ? 0 : Math.max(truncationFloor, now.file.deletedBelow());
+        if (now != null && (isFull || offset < Math.min(floor, logEndOffset))) {
+            throw new IllegalStateException("records that are, or may be, in the archive cannot be truncated: log="
+                    + context.partition() + ", offset=" + offset + ", lowest=" + floor
+                    + "; use deleteRecordsBefore, or copy the log up to the offset with RemoteLog.copyTo");
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.RemoteConfig;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.core.LogArchive;
+import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.StoreLocation;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.remote.RemoteFile;
+import io.tidemark.log.runtime.Scheduler;
+import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.state.LogSegments;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.UUID;
+
+/** Decides whether a log that opens has an archive, and connects it. */
+public final class ArchiveOpening {
+    private ArchiveOpening() {}
+
+    /** Applies the stored settings of a standalone log, and starts its uploads if it has an archive. */
+    public static void openStandalone(OpenLog log, UUID topicId, boolean mayDefer, Scheduler scheduler)
+            throws IOException {
+        final SegmentDirectory files = log.owners().context().files();
+        final RemoteFile known = RemoteFile.read(files.fileSystem(), files.directory());
+        log.storedSettings().open(mayDefer, known, () -> {
+            final RemoteConfig remote = log.config().remote();
+            if (remote.isEnabled()) {
+                requireOutside(remote.location(), files.directory().resolveSibling(""));
+                // The archive names the topic id.
+                log.owners().flushPoint().directorySync().sync();
+                final Path positions = DirectoryLayout.positionsOf(log.partition(), files.directory());
+                log.adopt(new LogArchive(log, topicId, positions, scheduler)).attach(known);
+            } else if (files.fileSystem().exists(LogFile.REMOTE.in(files.directory()))) {
+                throw new CorruptLogException("the location of the log's archive is unknown, because two files are"
+                        + " corrupt: file=" + LogFile.REMOTE.in(files.directory())
+                        + "; open the log once with LogConfig.Builder.remote");
+            }
+        });
+        final LogArchive archive = log.archive();
+        if (archive != null) {
+            continueEpoch(log);
+            archive.start();
+        }
+    }
+
+    /** A log without local records has forgotten its epoch, and epochs must not fall within the archive. */
+    private static void continueEpoch(OpenLog log) {
+        final LogSegments segments = log.owners().segments();
+        final int epoch = segments.remote().file().manifest().contents().last().leaderEpoch();
+        if (epoch > Math.max(0, segments.epochs().latest())) {
+            log.appender().startEpoch(epoch);
+        }
+    }
+
+    /** An archive in the data directory would be lost with it. */
+    public static void requireOutside(String location, Path dataDirectory) {
+        final Path data = dataDirectory.toAbsolutePath().normalize();
+        if (StoreLocation.isDirectory(location) && Path.of(location).startsWith(data)) {
+            throw new IllegalArgumentException("the archive must be outside the data directory: location=" + location
+                    + ", directory=" + data + "; choose a directory on another disk");
+        }
+    }
+
+    /** Rejects an archive for a log that is not standalone. Such a log could delete records before their upload. */
+    public static void requireNone(OpenLog log, boolean isRecovery) {
+        final SegmentDirectory files = log.owners().context().files();
+        final boolean hasArchive = files.fileSystem().exists(LogFile.REMOTE.in(files.directory()));
+        if (!isRecovery && (hasArchive || !log.config().remote().equals(RemoteConfig.OFF))) {
+            throw new IllegalArgumentException("only a standalone log can have an archive: log=" + log.partition()
+                    + "; open it with Log.openShared or LogStore.openShared");
+        }
+    }
+
+    /** Rejects a log whose restore was interrupted, because it lacks records or positions. */
+    public static void requireRestored(FileSystem fileSystem, Path logDirectory) {
+        if (fileSystem.exists(LogFile.RESTORING.in(logDirectory))) {
+            throw new StorageException(
+                    "the restore of the log has not finished: directory=" + logDirectory + "; run the restore again");
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package io.tidemark.log.upload;
+
+import io.tidemark.log.CleanupPolicy;
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.checkpoint.SettingsFile;
+import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.layout.LogFile;
+import java.io.IOException;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one object of an archive that changes. It says which records the archive has, and who may add to it.
+ *
+ * @param sequence rises with every write
+ * @param settings the log's stored settings, without the location
+ * @param positions the reader positions, none above the end
+ */
+public record Manifest(
+        long sequence,
+        Writer writer,
+        Clock clock,
+        Contents contents,
+        Map<String, String> settings,
+        Map<String, Long> positions) {
+    public static final String KEY = "manifest";
+
+    /** Has room for the most positions that a log can have. */
+    private static final int BYTES_MAX = 4 << 20;
+
+    /**
+     * The process that wrote the manifest.
+     *
+     * @param generation rises with every claim
+     * @param logId the topic id of the log, which a restore changes
+     * @param run differs for each open of a log
+     */
+    public record Writer(long generation, String logId, String run) {}
+
+    /**
+     * The time of the write.
+     *
+     * @param archiveMs by the archive's own clock, which no wall clock change can advance
+     * @param storeMs by the writer's store clock
+     */
+    public record Clock(long archiveMs, long storeMs, long wallMs) {}
+
+    /** Identifies the last uploaded batch. */
+    public record LastBatch(long baseOffset, int crc, int leaderEpoch) {
+        public static final LastBatch NONE = new LastBatch(-1, 0, BatchDescriptor.NO_EPOCH);
+
+        public static LastBatch at(DirectBuffer buffer, int index) {
+            return new LastBatch(
+                    BatchDescriptor.baseOffset(buffer, index),
+                    buffer.getInt(index + BatchDescriptor.CRC, ByteOrder.BIG_ENDIAN),
+                    BatchDescriptor.leaderEpoch(buffer, index));
+        }
+    }
+
+    /**
+     * What compaction has done to a copy of a log.
+     *
+     * @param cleanedOffset a record may be missing because of a later one below this offset
+     * @param safeBelow no tombstone below this offset deletes a value that the copy has
+     * @param removedBelow tombstones below this offset may be missing
+     */
+    public record Compaction(long cleanedOffset, long safeBelow, long removedBelow) {
+        public static final Compaction NONE = new Compaction(0, 0, 0);
+    }
+
+    /**
+     * The records of an archive.
+     *
+     * @param bytes the size of the batches in the objects that end above the start
+     * @param entries consecutive, from the one that holds the start
+     */
+    public record Contents(
+            long startOffset, long endOffset, long bytes, LastBatch last, Compaction compaction, List<Entry> entries) {}
+
+    /** A manifest as the store has it. */
+    public record Stored(Manifest manifest, String version) {}
+
+    public long startOffset() {
+        return contents.startOffset;
+    }
+
+    public long endOffset() {
+        return contents.endOffset;
+    }
+
+    /** Whether the log was compacted at the time of the write. It then has all its records on the local disk. */
+    public boolean compacts() {
+        final String policy = settings.get(SettingsFile.POLICY);
+        return policy != null && CleanupPolicy.parse(policy).compacts();
+    }
+
+    /** Returns the store's manifest, or null if it has none. */
+    public static @Nullable Stored read(ObjectStore store) throws IOException {
+        final ObjectStore.Versioned found = store.get(KEY, BYTES_MAX);
+        if (found == null) {
+            return null;
+        }
+        final String source = "location=" + store.location() + ", key=" + KEY;
+        final String text = SmallFile.unsealed(new String(found.bytes(), StandardCharsets.UTF_8), source);
+        final Manifest manifest = text == null ? null : parse(text);
+        if (manifest == null) {
+            throw new CorruptLogException("the manifest of the archive is corrupt: " + source + "; copy the log's file "
+                    + LogFile.REMOTE.text() + " over it");
+        }
+        return new Stored(manifest, found.version());
+    }
+
+    /** Writes this manifest if the store's still has a version, and returns the new version or null. */
+    @Nullable
+    String replace(ObjectStore store, @Nullable String version) throws IOException {
+        return store.replace(KEY, version, SmallFile.sealed(encode()).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns the text without its seal. */
+    public String encode() {
+        final StringBuilder text = new StringBuilder("version=1\n");
+        line(text, "sequence", sequence);
+        line(text, "writer", writer.generation, writer.logId, writer.run);
+        line(text, "clock", clock.archiveMs, clock.storeMs, clock.wallMs);
+        line(text, "range", contents.startOffset, contents.endOffset, contents.bytes);
+        line(text, "last", contents.last.baseOffset, contents.last.crc, contents.last.leaderEpoch);
+        final Compaction compaction = contents.compaction;
+        line(text, "compaction", compaction.cleanedOffset, compaction.safeBelow, compaction.removedBelow);
+        new TreeMap<>(settings).forEach((name, value) -> line(text, "setting." + name, value));
+        new TreeMap<>(positions).forEach((name, offset) -> line(text, "position." + name, offset));
+        contents.entries.forEach(entry -> text.append(entry.encode()));
+        return text.toString();
+    }
+
+    private static void line(StringBuilder text, String name, Object... values) {
+        text.append(name).append('=');
+        text.append(Arrays.stream(values).map(String::valueOf).collect(Collectors.joining(" ", "", "\n")));
+    }
+
+    /** Returns null if the text is no manifest. Ignores lines that it does not know. */
+    public static @Nullable Manifest parse(String text) {
+        final Map<String, String> lines = new HashMap<>();
+        final Map<String, String> settings = new TreeMap<>();
+        final Map<String, Long> positions = new TreeMap<>();
+        try {
+            text.lines().map(line -> line.split("=", 2)).forEach(pair -> {
+                if (pair[0].startsWith("setting.")) {
+                    settings.put(pair[0].substring("setting.".length()), pair[1]);
+                } else if (pair[0].startsWith("position.")) {
+                    positions.put(pair[0].substring("position.".length()), Long.parseLong(pair[1]));
+                } else {
+                    lines.put(pair[0], pair[1]);
+                }
+            });
+            final String[] writer = lines.getOrDefault("writer", "").split(" ", -1);
+            final long[] clock = numbers(lines, "clock");
+            final long[] range = numbers(lines, "range");
+            final long[] last = numbers(lines, "last");
+            final long[] compaction = numbers(lines, "compaction");
+            return new Manifest(
+                    numbers(lines, "sequence")[0],
+                    new Writer(Long.parseLong(writer[0]), writer[1], writer[2]),
+                    new Clock(clock[0], clock[1], clock[2]),
+                    new Contents(
+                            range[0],
+                            range[1],
+                            range[2],
+                            new LastBatch(last[0], (int) last[1], (int) last[2]),
+                            new Compaction(compaction[0], compaction[1], compaction[2]),
+                            Entry.parseAll(text)),
+                    settings,
+                    positions);
+        } catch (final NumberFormatException | IndexOutOfBoundsException invalid) {
+            return null;
+        }
+    }
+
+    private static long[] numbers(Map<String, String> lines, String name) {
+        return Arrays.stream(lines.getOrDefault(name, "").split(" ", -1))
+                .mapToLong(Long::parseLong)
+                .toArray();
+    }
+}

@@ -1,0 +1,185 @@
+package io.tidemark.log.upload;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.WriterFencedException;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
+import io.tidemark.log.io.ObjectStore;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes of an object, made from the log's batches as they are read. A store needs the length first, so an object is
+ * read twice: once to verify and measure it, and once to send it. The second fails before its end if the log has
+ * changed. A store may close it from another thread.
+ */
+final class ObjectStream extends InputStream {
+    /**
+     * The offsets that an object may cover.
+     *
+     * @param isLogStart whether {@code from} may lie within a batch
+     */
+    record Range(long from, long limit, long bytesMax, boolean isLogStart) {}
+
+    /** An object that is in the store, with its last batch if it has any. */
+    record Uploaded(Entry entry, Manifest.@Nullable LastBatch last) {}
+
+    private final BatchInput input;
+    private final Range range;
+    private final byte @Nullable [] expectedIndex;
+    private final BlockIndex.Builder index = new BlockIndex.Builder();
+    private final CRC32C crc = new CRC32C();
+    private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
+    private int position;
+    private int size;
+    private int left;
+    private long nextOffset;
+    private long bytes;
+    private long maxTimestamp = BatchDescriptor.NO_TIMESTAMP;
+    private Manifest.@Nullable LastBatch last;
+    private @Nullable ByteArrayInputStream trailer;
+    private boolean isClosed;
+
+    private ObjectStream(BatchInput input, Range range, byte @Nullable [] expectedIndex) {
+        this.input = input;
+        this.range = range;
+        this.expectedIndex = expectedIndex;
+        nextOffset = range.from;
+    }
+
+    /** Uploads the first batches of a range. Returns null if the limit lies within the first one. */
+    static @Nullable Uploaded upload(
+            ObjectStore store, Supplier<BatchInput> log, Range range, String name, long storedAtMs) throws IOException {
+        final ObjectStream measured = new ObjectStream(log.get(), range, null);
+        try (measured) {
+            measured.transferTo(OutputStream.nullOutputStream());
+        }
+        if (measured.nextOffset == range.from) {
+            return null;
+        }
+        final byte[] index = measured.index.build();
+        final Entry entry = new Entry(
+                0,
+                range.from,
+                measured.nextOffset,
+                measured.bytes,
+                measured.maxTimestamp,
+                storedAtMs,
+                index.length,
+                Entry.crcOf(index, 0, index.length),
+                name);
+        store.put(entry.key(), entry.objectBytes(), () -> new ObjectStream(log.get(), range, index));
+        return new Uploaded(entry, measured.last);
+    }
+
+    @Override
+    public int read() throws IOException {
+        final byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public synchronized int read(byte[] into, int at, int length) throws IOException {
+        if (isClosed) {
+            throw new IOException("the stream is closed");
+        }
+        int done = 0;
+        while (trailer == null && done < length && (left > 0 || beginBatch())) {
+            final int count = Math.min(left, length - done);
+            buffer.getBytes(position, into, at + done, count);
+            index.update(into, at + done, count);
+            if (expectedIndex == null) {
+                verify(into, at + done, count);
+            }
+            position += count;
+            left -= count;
+            done += count;
+        }
+        if (done > 0 || length == 0) {
+            return done;
+        }
+        if (trailer == null) {
+            final byte[] built = index.build();
+            if (expectedIndex != null && !Arrays.equals(built, expectedIndex)) {
+                throw new IOException("the records changed during their upload: fromOffset=" + range.from);
+            }
+            trailer = new ByteArrayInputStream(built);
+        }
+        return trailer.read(into, at, length);
+    }
+
+    private void verify(byte[] copy, int at, int count) {
+        final int unchecked = Math.max(0, BatchDescriptor.ATTRIBUTES - (size - left));
+        if (count > unchecked) {
+            crc.update(copy, at + unchecked, count - unchecked);
+        }
+        if (count == left
+                && (int) crc.getValue() != Objects.requireNonNull(last).crc()) {
+            throw new CorruptLogException("a batch is corrupt, so it is not uploaded: baseOffset=" + last.baseOffset()
+                    + "; run 'tidemark log salvage' or Log.salvage");
+        }
+    }
+
+    private boolean beginBatch() {
+        if (nextOffset >= range.limit || bytes >= range.bytesMax) {
+            return false;
+        }
+        if (position >= buffer.capacity()) {
+            final DirectBuffer read = input.read(nextOffset);
+            if (read == null) {
+                nextOffset = range.limit;
+                return false;
+            }
+            buffer = read;
+            position = 0;
+        }
+        final long baseOffset = BatchDescriptor.baseOffset(buffer, position);
+        if (baseOffset >= range.limit) {
+            nextOffset = range.limit;
+            return false;
+        }
+        final boolean crossesLimit = BatchDescriptor.lastOffset(buffer, position) >= range.limit;
+        if ((baseOffset < nextOffset || crossesLimit) && LostBatch.is(buffer, position)) {
+            clipLostBatch(baseOffset);
+        } else if (crossesLimit) {
+            return false;
+        } else if (baseOffset < nextOffset && !range.isLogStart) {
+            throw new WriterFencedException("the archive ends within a batch of the log: remoteEndOffset=" + nextOffset
+                    + "; restore the log, or give it a new location");
+        }
+        size = (int) BatchDescriptor.sizeInBytes(buffer, position);
+        left = size;
+        bytes += size;
+        nextOffset = BatchDescriptor.lastOffset(buffer, position) + 1;
+        maxTimestamp = Math.max(maxTimestamp, BatchDescriptor.maxTimestamp(buffer, position));
+        index.begin(size, nextOffset, BatchDescriptor.maxTimestamp(buffer, position));
+        if (expectedIndex == null) {
+            last = Manifest.LastBatch.at(buffer, position);
+            crc.reset();
+        }
+        return true;
+    }
+
+    /** Salvage may have declared a loss across the boundary of an object. */
+    private void clipLostBatch(long baseOffset) {
+        final long endOffset = Math.min(range.limit, BatchDescriptor.lastOffset(buffer, position) + 1);
+        buffer = new UnsafeBuffer(LostBatch.encode(
+                Math.max(baseOffset, nextOffset), endOffset, BatchDescriptor.leaderEpoch(buffer, position)));
+        position = 0;
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        input.close();
+    }
+}
