@@ -23,11 +23,16 @@ final class PartitionCheck {
     private static final String SETTINGS = "tidemark.settings";
     private static final String FAILED = "tidemark.failed";
     private static final String MISSING = "tidemark.missing";
+    private static final String REMOTE = "tidemark.remote";
+    private static final String RESTORING = "tidemark.restoring";
+    /** The only directory in a log directory. Its downloads are never used after a restart. */
+    static final String CACHE = "tidemark.cache";
+
     static final Pattern KNOWN =
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
                     + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations"
-                    + "|imported|bounds|cut|readers|positions)|.*\\.damaged");
+                    + "|imported|bounds|cut|readers|positions|remote|restoring)|.*\\.damaged");
     static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap|salvaged)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -115,7 +120,9 @@ final class PartitionCheck {
         for (Path entry : entriesOf(directory)) {
             String name = String.valueOf(entry.getFileName());
             if (Files.isDirectory(entry)) {
-                report(entry, 0, "foreign directory in a log directory", "move it elsewhere");
+                if (!name.equals(CACHE)) {
+                    report(entry, 0, "foreign directory in a log directory", "move it elsewhere");
+                }
             } else if (LEFT_OVER.matcher(name).matches()) {
                 checkLeftOver(entry, "left-over file from an incomplete operation");
             } else if (!KNOWN.matcher(name).matches()) {
@@ -138,6 +145,10 @@ final class PartitionCheck {
                         entry, "readers file", "delete it; a reader may then report tombstones that it did not need");
             } else if (name.equals(SETTINGS)) {
                 checkSealed(entry, "settings file", "nothing is deleted until an open sets the policy and retention");
+            } else if (name.equals(REMOTE)) {
+                checkSealed(entry, "archive checkpoint", "the next open rewrites it, and needs the archive for that");
+            } else if (name.equals(RESTORING)) {
+                report(entry, 0, "the restore of the log has not finished", "run 'tidemark remote restore' again");
             } else if (name.endsWith(".merge")) {
                 checkSealed(entry, "merge marker", Finding.FETCH);
             } else if (name.equals(FAILED)) {

@@ -27,8 +27,9 @@ class FileNamesTest {
 
     @Test
     void shouldKnowTheFilesOfALogDirectory() {
+        assertEquals(PartitionCheck.CACHE, LogFile.REMOTE_CACHE.text());
         for (LogFile file : LogFile.values()) {
-            if (file.place() != Place.DATA_DIRECTORY) {
+            if (file.place() != Place.DATA_DIRECTORY && file != LogFile.REMOTE_CACHE) {
                 String name = switch (file.place()) {
                     case AFTER_OFFSET -> file.nameAt(7);
                     case AFTER_NAME -> LogFile.SEGMENT.nameAt(7) + file.text();
