@@ -19,6 +19,7 @@ import io.tidemark.tools.group.GroupCommand;
 import io.tidemark.tools.log.LogCommand;
 import io.tidemark.tools.metadata.MetadataCommand;
 import io.tidemark.tools.perf.PerfCommand;
+import io.tidemark.tools.remote.RemoteCommand;
 import io.tidemark.tools.soak.SoakCommand;
 import io.tidemark.tools.system.Terminal;
 import io.tidemark.tools.transaction.TransactionCommand;
@@ -160,6 +161,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         commands.put("produce", ProduceCommand::new);
         commands.put("consume", ConsumeCommand::new);
         commands.put("log", LogCommand::new);
+        commands.put("remote", RemoteCommand::new);
         commands.put("coordination", CoordinationCommand::new);
         commands.put("metadata", MetadataCommand::new);
         commands.put("perf", PerfCommand::new);

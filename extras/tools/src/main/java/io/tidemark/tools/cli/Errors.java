@@ -4,6 +4,10 @@ import io.tidemark.text.Spelling;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
@@ -28,7 +32,14 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
     @Override
     public int handleParseException(ParameterException e, String[] args) {
         String command = e.getCommandLine().getCommandSpec().qualifiedName();
-        report(command + ": " + e.getMessage() + suggestion(e) + "; see '" + command + " --help'", e);
+        List<String> typed = new ArrayList<>(List.of(args));
+        ParseResult parsed =
+                e.getCommandLine().getCommandSpec().root().commandLine().getParseResult();
+        if (parsed != null) {
+            // These include the content of each @FILE.
+            typed.addAll(parsed.expandedArgs());
+        }
+        report(command + ": " + e.getMessage() + suggestion(e) + "; see '" + command + " --help'", e, typed);
         return ExitCode.USAGE;
     }
 
@@ -46,18 +57,20 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
 
     @Override
     public int handleExecutionException(Exception e, CommandLine line, ParseResult parsed) {
-        report(line.getCommandSpec().qualifiedName() + ": " + describe(e), e);
+        report(line.getCommandSpec().qualifiedName() + ": " + describe(e), e, parsed.expandedArgs());
         return ExitCode.SOFTWARE;
     }
 
-    private void report(String text, Exception e) {
+    private void report(String text, Exception e, List<String> args) {
         terminal.out().flush();
-        terminal.err().println(SafeText.escape(text));
+        terminal.err().println(SafeText.escape(UriCredentials.hide(text, args)));
         for (Throwable suppressed : e.getSuppressed()) {
-            terminal.err().println("also: " + SafeText.escape(describe(suppressed)));
+            terminal.err().println("also: " + SafeText.escape(UriCredentials.hide(describe(suppressed), args)));
         }
         if (debug.getAsBoolean()) {
-            e.printStackTrace(terminal.err());
+            StringWriter trace = new StringWriter();
+            e.printStackTrace(new PrintWriter(trace));
+            terminal.err().print(UriCredentials.hide(trace.toString(), args));
         }
     }
 

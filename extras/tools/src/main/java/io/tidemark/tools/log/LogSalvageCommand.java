@@ -26,9 +26,6 @@ final class LogSalvageCommand extends Subcommand implements Callable<Integer> {
     /** Smaller logs are checked in a moment. */
     private static final long PROGRESS_BYTES_MIN = 64 << 20;
 
-    /** Only the data directory of a broker has this file. */
-    private static final String BROKERS_FILE = "tidemark.metadata-checkpoint";
-
     @Parameters(
             paramLabel = "DIR",
             description = "The directory of a standalone log, or of one partition of a broker that has its last copy.")
@@ -60,7 +57,7 @@ final class LogSalvageCommand extends Subcommand implements Callable<Integer> {
     }
 
     private boolean isInBrokersDirectory() {
-        return LocalFiles.exists(path.toAbsolutePath().normalize().resolveSibling(BROKERS_FILE));
+        return LocalFiles.isBrokersDirectory(path.toAbsolutePath().normalize().resolveSibling(""));
     }
 
     private void show(long checkedBytes, long totalBytes) {

@@ -36,6 +36,11 @@ public final class LocalFiles {
         return Files.exists(file);
     }
 
+    /** Returns whether a broker has used the directory for its data. */
+    public static boolean isBrokersDirectory(Path directory) {
+        return Files.exists(directory.resolve("tidemark.metadata-checkpoint"));
+    }
+
     /** Deletes a file if it exists. */
     public static void delete(Path file) {
         try {
