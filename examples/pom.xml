@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-examples</artifactId>
   <name>Tidemark examples</name>
-  <description>A work queue, an event store, a replicated map and an inventory service</description>
+  <description>A work queue, an event store, a replicated map, an inventory service and the restore of a log</description>
   <properties>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>

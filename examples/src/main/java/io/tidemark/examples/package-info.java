@@ -1,4 +1,4 @@
-/** Small applications that use only the public API and keep working through a broker failure. */
+/** Small applications that use only the public API and keep working through a failure. */
 @NullMarked
 package io.tidemark.examples;
 

@@ -21,6 +21,7 @@ final class ArchitectureTest {
                     "io.tidemark.broker",
                     "io.tidemark.client",
                     "io.tidemark.log",
+                    "io.tidemark.log.io",
                     "io.tidemark.metrics",
                     "io.tidemark.statemachine",
                     "com.fasterxml.jackson..",
