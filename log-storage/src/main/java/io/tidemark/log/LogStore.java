@@ -852,6 +852,7 @@ public final class LogStore implements AutoCloseable {
 
     private void closeAll() {
         cleaner.stop(true);
+        LogArchive.finish(logs.all());
         StorageException problem = null;
         for (final OpenLog log : logs.all()) {
             try {

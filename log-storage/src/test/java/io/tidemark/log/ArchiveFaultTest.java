@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -130,6 +131,25 @@ class ArchiveFaultTest {
         } finally {
             hung.release(100);
         }
+    }
+
+    @Test
+    void shouldUploadAllLogsOfAStoreTogetherWhenItCloses() {
+        final CountDownLatch puts = new CountDownLatch(3);
+        final List<MemoryObjectStore> stores = Stream.generate(MemoryObjectStore::new).limit(3).toList();
+        try (LogStore logs = LogStore.open(directory, EAGER)) {
+            for (final MemoryObjectStore own : stores) {
+                append(logs.openShared("log" + stores.indexOf(own), small(own).build()), 1);
+                own.use((operation, key, request) -> {
+                    if (operation.equals("put")) {
+                        puts.countDown();
+                        await(() -> puts.getCount() == 0);
+                    }
+                    request.run();
+                });
+            }
+        }
+        stores.forEach(own -> assertEquals(1, dataKeys(own).size()));
     }
 
     @Test

@@ -24,8 +24,12 @@ import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
 /** Connects a standalone log to its archive, and uploads in the background until the log closes. Thread-safe. */
@@ -208,30 +212,53 @@ public final class LogArchive {
         }
     }
 
-    /** Uploads what is left, within a time limit, and warns if that fails. Keeps the interrupt flag. */
-    public void finish() {
-        if (job == null || isStopped || status.isClosed() || isUploaded()) {
-            return;
+    /**
+     * Uploads what is left of logs that close, and warns where that fails. After one has reached the time limit, it
+     * waits for no other. Keeps the interrupt flag.
+     */
+    public static void finish(List<OpenLog> logs) {
+        final Map<LogArchive, Long> tickets = new LinkedHashMap<>();
+        for (final OpenLog log : logs) {
+            final LogArchive archive = log.archive();
+            if (archive != null && archive.hasLastUpload()) {
+                tickets.put(archive, archive.progress.request(true));
+                archive.wake();
+            }
         }
-        final long timeoutNs = progress.isRetrying() ? CLOSE_RETRYING_NS : CLOSE_NS;
-        final long ticket = progress.request(true);
-        wake();
         boolean isInterrupted = Thread.interrupted();
-        boolean isServed = false;
-        try {
-            isServed = progress.awaitRound(ticket, timeoutNs, true);
-        } catch (final InterruptedException e) {
-            isInterrupted = true;
-        }
-        if (!isServed) {
-            progress.log(
-                    Level.WARNING,
-                    "the log closes before its upload has finished, which its next open continues: location=" + location
-                            + ", remoteEndOffset=" + status().remoteEndOffset() + ", logEndOffset="
-                            + segments.view().endOffset());
+        boolean mayWait = true;
+        for (final Map.Entry<LogArchive, Long> next : tickets.entrySet()) {
+            try {
+                mayWait &= next.getKey().awaitLastUpload(next.getValue(), mayWait);
+            } catch (final InterruptedException e) {
+                isInterrupted = true;
+                mayWait = false;
+            }
+            next.getKey().warnIfUnfinished(next.getValue());
         }
         if (isInterrupted) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean hasLastUpload() {
+        return job != null && !isStopped && !progress.isClosing() && !status.isClosed() && !isUploaded();
+    }
+
+    /** Returns false if the time limit has passed. */
+    private boolean awaitLastUpload(long ticket, boolean mayWait) throws InterruptedException {
+        final long timeoutNs = !mayWait ? 0 : progress.isRetrying() ? CLOSE_RETRYING_NS : CLOSE_NS;
+        final long startNs = SystemNanoClock.INSTANCE.nanoTime();
+        return progress.awaitRound(ticket, timeoutNs, true) || SystemNanoClock.INSTANCE.nanoTime() - startNs < timeoutNs;
+    }
+
+    private void warnIfUnfinished(long ticket) {
+        if (!progress.isServed(ticket)) {
+            progress.log(
+                    Level.WARNING,
+                    "the log closes before its upload has finished: location=" + location + ", remoteEndOffset="
+                            + status().remoteEndOffset() + ", logEndOffset=" + segments.view().endOffset()
+                            + (progress.isFenced() ? "; it is fenced" : "; its next open continues the upload"));
         }
     }
 

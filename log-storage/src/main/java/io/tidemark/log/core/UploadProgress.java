@@ -85,6 +85,10 @@ final class UploadProgress {
         return requested > served;
     }
 
+    synchronized boolean isServed(long ticket) {
+        return served >= ticket;
+    }
+
     synchronized long requested() {
         return requested;
     }

@@ -9,7 +9,7 @@ import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.runtime.Scheduler;
 import io.tidemark.log.runtime.Turns;
 import io.tidemark.log.state.StoreClock;
-import java.util.Optional;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -147,6 +147,8 @@ public final class StoreCycles {
                 }
             }
         }
-        Optional.ofNullable(log.archive()).ifPresent(LogArchive::finish);
+        if (log.archive() != null) {
+            LogArchive.finish(List.of(log));
+        }
     }
 }
