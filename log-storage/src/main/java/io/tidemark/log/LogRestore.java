@@ -71,7 +71,7 @@ final class LogRestore {
                 download(log, manifest, from, manifest.endOffset());
             }
             new RemoteFile(location, 0, manifest).write(fileSystem, directory);
-            final RemoteSummary restored = summaryOf(location, manifest, manifest.endOffset());
+            final RemoteSummary restored = summaryOf(location, manifest, manifest.startOffset(), manifest.endOffset());
             finish(
                     restored,
                     SettingsFile.apply(manifest.settings(), LogConfig.builder())
@@ -105,9 +105,7 @@ final class LogRestore {
             final RemoteSummary copied;
             try (Log log = begin()) {
                 download(log, manifest, manifest.startOffset(), endOffset);
-                copied = summaryOf(location, manifest, log.logEndOffset());
-            } catch (final OffsetOutOfRangeException e) {
-                throw changed(e);
+                copied = summaryOf(location, manifest, log.logStartOffset(), log.logEndOffset());
             }
             // Values from the old objects could lack their tombstones from the new ones.
             if (!current.get()
@@ -125,12 +123,12 @@ final class LogRestore {
         }
     }
 
-    static RemoteSummary summaryOf(String location, Manifest manifest, long endOffset) {
+    static RemoteSummary summaryOf(String location, Manifest manifest, long startOffset, long endOffset) {
         final Map<String, Long> positions = new TreeMap<>(manifest.positions());
         positions.replaceAll((name, offset) -> Math.min(offset, endOffset));
         return new RemoteSummary(
                 location,
-                manifest.startOffset(),
+                startOffset,
                 endOffset,
                 manifest.contents().bytes(),
                 Instant.ofEpochMilli(manifest.clock().wallMs()),
@@ -184,6 +182,32 @@ final class LogRestore {
     private void download(Log log, Manifest manifest, long fromOffset, long endOffset) throws IOException {
         final ByteMeter meter = new ByteMeter(
                 progress, fromOffset < endOffset ? manifest.contents().bytes() : 0);
+        long start = fromOffset;
+        while (true) {
+            try {
+                appendAll(log, manifest, start, endOffset, meter);
+                break;
+            } catch (final OffsetOutOfRangeException e) {
+                // The writer's retention has overtaken the download.
+                start = e.logStartOffset();
+                if (start >= endOffset) {
+                    throw changed(e);
+                }
+            }
+        }
+        final int epoch = manifest.contents().last().leaderEpoch();
+        if (endOffset == manifest.endOffset() && log.logEndOffset() < endOffset) {
+            // Compaction has removed the last records, whose offsets must not be reused.
+            final byte[] empty = LostBatch.encodeEmpty(endOffset - 1, endOffset, Math.max(0, epoch));
+            log.appendReplicated(new UnsafeBuffer(empty), 0, empty.length, Integer.MAX_VALUE);
+        }
+        log.deleteRecordsBefore(Math.min(start, log.logEndOffset()));
+        log.inheritTombstoneRemoval(Math.min(manifest.contents().compaction().removedBelow(), log.logEndOffset()));
+        meter.finish();
+    }
+
+    private void appendAll(Log log, Manifest manifest, long fromOffset, long endOffset, ByteMeter meter)
+            throws IOException {
         if (fromOffset > 0) {
             log.truncateFullyAndStartAt(fromOffset);
         }
@@ -195,15 +219,6 @@ final class LogRestore {
             log.appendReplicated(buffer, index, size, Integer.MAX_VALUE);
             meter.add(size);
         });
-        final int epoch = manifest.contents().last().leaderEpoch();
-        if (endOffset == manifest.endOffset() && log.logEndOffset() < endOffset) {
-            // Compaction has removed the last records, whose offsets must not be reused.
-            final byte[] empty = LostBatch.encodeEmpty(endOffset - 1, endOffset, Math.max(0, epoch));
-            log.appendReplicated(new UnsafeBuffer(empty), 0, empty.length, Integer.MAX_VALUE);
-        }
-        log.deleteRecordsBefore(fromOffset);
-        log.inheritTombstoneRemoval(Math.min(manifest.contents().compaction().removedBelow(), log.logEndOffset()));
-        meter.finish();
     }
 
     private void finish(RemoteSummary summary, LogConfig config) throws IOException {

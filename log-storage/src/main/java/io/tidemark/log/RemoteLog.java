@@ -60,7 +60,7 @@ public final class RemoteLog implements AutoCloseable {
     /** Returns what the archive holds. Reads only its manifest. */
     public RemoteSummary describe() {
         final Manifest manifest = manifest();
-        return LogRestore.summaryOf(location, manifest, manifest.endOffset());
+        return LogRestore.summaryOf(location, manifest, manifest.startOffset(), manifest.endOffset());
     }
 
     private Manifest manifest() {

@@ -16,11 +16,13 @@ import static io.tidemark.log.Archives.timeOf;
 import static io.tidemark.log.Archives.value;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.DirectoryObjectStore;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -38,6 +40,8 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -250,6 +254,26 @@ class ArchiveFaultTest {
             assertRecords(log, 0, 500);
             Directories.deleteAll(directory.resolve("log/log-0/tidemark.cache"));
             assertRecords(log, 0, 500);
+        }
+    }
+
+    @Test
+    void shouldLeaveTheFreeSpaceToAppends() throws Exception {
+        write(100);
+        final FaultyFileSystem disk = new FaultyFileSystem();
+        final LogStoreConfig config = LogStoreConfig.builder().reserveBytes(1 << 20).build();
+        final Path cache = directory.resolve("log/log-0/tidemark.cache");
+        try (LogStore logs = LogStore.open(directory.resolve("log"), config, disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
+            final Log log = logs.openShared("log", tiered(store).build());
+            disk.usableBytes(1_000);
+            assertRecords(log, 0, 500);
+            assertEquals("", Files.exists(cache) ? Directories.describe(cache) : "");
+            disk.usableBytes(1 << 30);
+            assertRecords(log, 0, 500);
+            assertNotEquals("", Directories.describe(cache));
+            disk.usableBytes(1_000);
+            assertThrows(DiskFullException.class, () -> append(log, 1_000));
+            await(() -> Directories.describe(cache).isEmpty());
         }
     }
 

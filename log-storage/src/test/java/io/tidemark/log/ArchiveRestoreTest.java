@@ -15,6 +15,7 @@ import static io.tidemark.log.Archives.tiered;
 import static io.tidemark.log.Archives.timeOf;
 import static io.tidemark.log.Archives.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -158,6 +159,29 @@ class ArchiveRestoreTest {
         remote.copyTo(directory.resolve("new"), Long.MAX_VALUE);
         try (Log log = Log.open(directory.resolve("new"))) {
             assertRecords(log, 0, 500);
+        }
+    }
+
+    @Test
+    void shouldCopyFromTheNewStartIfTheWriterDeletesRecordsMeanwhile() throws Exception {
+        try (Log log = open("log", tiered(store))) {
+            spill(log, 40);
+            spill(log, 60);
+            final MemoryObjectStore slow = store.newClient();
+            slow.use((operation, key, request) -> {
+                if (operation.equals("read")) {
+                    log.deleteRecordsBefore(302);
+                    assertDoesNotThrow(() -> log.upload(WAIT));
+                    await(() -> dataKeys(store).get(0).compareTo("objects/00000000000000000303") > 0);
+                }
+                request.run();
+            });
+            try (RemoteLog overtaken = RemoteLog.open(slow)) {
+                assertEquals(302, overtaken.copyTo(directory.resolve("copy"), 500).startOffset());
+            }
+        }
+        try (Log copy = Log.open(directory.resolve("copy"))) {
+            assertRecords(copy, 302, 500);
         }
     }
 

@@ -170,8 +170,11 @@ public final class LogArchive {
         }
     }
 
-    /** Uploads a segment that has rolled without waiting for the interval, because only that frees the disk. */
+    /** Frees the disk: gives up the cache when space is low, and uploads a rolled segment before the interval ends. */
     void maintain() {
+        if (context.reserve().isLow()) {
+            access.clearCache();
+        }
         if (segments.view().active().baseOffset() > segments.remote().safeBelow() && progress.isActive()) {
             wake();
         }

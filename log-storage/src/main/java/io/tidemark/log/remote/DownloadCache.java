@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongSupplier;
+import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ final class DownloadCache implements AutoCloseable {
     private static final int CHUNKS_MAX = 4_096;
 
     private static final int FILE_BYTES_MIN = 4_096;
+    private static final int DISK_PART = 4;
 
     /** Threads that reading ahead leaves to the reads that are waited for. */
     private static final int SPARE_THREADS = 2;
@@ -59,6 +61,9 @@ final class DownloadCache implements AutoCloseable {
     private long filesNamed;
     private boolean isClosed;
 
+    /** A quarter of the free space, so that the cache does not keep appends from the disk. */
+    private volatile long diskBytesMax = Long.MAX_VALUE;
+
     /** Without a directory, the pieces are on the heap. */
     DownloadCache(
             ObjectStore store,
@@ -76,13 +81,18 @@ final class DownloadCache implements AutoCloseable {
 
     /** Returns how many pieces a reader may download ahead without dropping those that it has yet to read. */
     int chunksAheadMax() {
-        return (int) Math.min(RemoteAccess.DOWNLOAD_THREADS - SPARE_THREADS, bytesMax.getAsLong() / CHUNK_BYTES / 2);
+        return (int) Math.min(RemoteAccess.DOWNLOAD_THREADS - SPARE_THREADS, limit() / CHUNK_BYTES / 2);
+    }
+
+    private long limit() {
+        return Math.min(bytesMax.getAsLong(), diskBytesMax);
     }
 
     /** Starts to download the piece with a position, if a thread is free. */
     synchronized void prefetch(Entry entry, long position) {
         final Key key = new Key(entry, position / CHUNK_BYTES);
         if (!chunks.containsKey(key)) {
+            measureDisk();
             final Chunk chunk = new Chunk(key);
             chunk.download = calls.tryStart(chunk::download, SPARE_THREADS);
             if (chunk.download != null) {
@@ -112,25 +122,51 @@ final class DownloadCache implements AutoCloseable {
         return into;
     }
 
-    private synchronized @Nullable Chunk chunkOf(Key key) {
-        final Chunk known = chunks.get(key);
-        if (known != null && !Objects.requireNonNull(known.download).hasFailed()) {
-            return known;
+    private @Nullable Chunk chunkOf(Key key) throws IOException {
+        final long sinceNs = SystemNanoClock.INSTANCE.nanoTime();
+        while (true) {
+            synchronized (this) {
+                final Chunk known = chunks.get(key);
+                if (known != null && !Objects.requireNonNull(known.download).hasFailed()) {
+                    return known;
+                }
+                remove(key);
+                measureDisk();
+                if (key.cost() > limit()) {
+                    return null;
+                }
+                final Chunk chunk = new Chunk(key);
+                chunk.download = calls.tryStart(chunk::download, 0);
+                if (chunk.download != null) {
+                    add(chunk);
+                    return chunk;
+                }
+            }
+            calls.awaitThread(sinceNs);
         }
-        remove(key);
-        final Chunk chunk = new Chunk(key);
-        chunk.download = key.cost() > bytesMax.getAsLong() ? null : calls.tryStart(chunk::download, 0);
-        if (chunk.download == null) {
-            return null;
+    }
+
+    private void measureDisk() {
+        try {
+            if (directory != null) {
+                diskBytesMax = (fileSystem.usableBytes(directory.resolveSibling("")) + bytes) / DISK_PART;
+            }
+        } catch (final IOException e) {
+            diskBytesMax = 0;
         }
-        add(chunk);
-        return chunk;
+    }
+
+    /** Frees the disk space of all pieces. */
+    synchronized void clear() {
+        while (!chunks.isEmpty()) {
+            remove(chunks.keySet().iterator().next());
+        }
     }
 
     private void add(Chunk chunk) {
         chunks.put(chunk.key, chunk);
         bytes += chunk.key.cost();
-        while (bytes > bytesMax.getAsLong() || chunks.size() > CHUNKS_MAX) {
+        while (bytes > limit() || chunks.size() > CHUNKS_MAX) {
             remove(chunks.keySet().iterator().next());
         }
     }

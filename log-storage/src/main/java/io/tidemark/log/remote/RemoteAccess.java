@@ -60,6 +60,10 @@ public final class RemoteAccess implements AutoCloseable {
         return reader;
     }
 
+    public void clearCache() {
+        cache.clear();
+    }
+
     /** Throws {@link RemoteStoreException} if the store ignores the conditions of writes. */
     public void probe(String run) throws IOException {
         StoreProbe.run(store, uploads, run);

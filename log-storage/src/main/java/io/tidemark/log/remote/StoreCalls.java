@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * makes no progress for the timeout is interrupted. Thread-safe.
  */
 public final class StoreCalls implements AutoCloseable {
-    private static final Duration IDLE_TIME = Duration.ofSeconds(1);
+    /** Short, because each log has its own threads. */
+    private static final Duration IDLE_TIME = Duration.ofMillis(20);
+
     private static final long JOIN_MS = 50;
 
     /** A request. It reports every transfer, which throws once the request is given up. */
@@ -39,6 +41,7 @@ public final class StoreCalls implements AutoCloseable {
     private final int threadsMax;
     private final LongSupplier timeoutNs;
     private final Object lock = new Object();
+    private volatile long transferNs = nowNs();
 
     // Guarded by the lock.
     private final ArrayList<Call<?>> running;
@@ -61,17 +64,22 @@ public final class StoreCalls implements AutoCloseable {
 
     /** Starts a request as soon as a thread is free. */
     <T> Call<T> start(Task<T> task) throws IOException {
+        final long sinceNs = nowNs();
+        while (true) {
+            final Call<T> call = tryStart(task, 0);
+            if (call != null) {
+                return call;
+            }
+            awaitThread(sinceNs);
+        }
+    }
+
+    /** Waits until a thread may be free. Throws if no request has transferred anything for the timeout. */
+    void awaitThread(long sinceNs) throws IOException {
         synchronized (lock) {
-            long sinceNs = nowNs();
-            while (true) {
-                final Call<T> call = tryStart(task, 0);
-                if (call != null) {
-                    return call;
-                }
-                for (final Call<?> other : running) {
-                    sinceNs = other.progressNs - sinceNs > 0 ? other.progressNs : sinceNs;
-                }
-                pause(sinceNs);
+            final long lastNs = transferNs;
+            if (isClosed || running.size() >= threadsMax) {
+                pause(lastNs - sinceNs > 0 ? lastNs : sinceNs);
             }
         }
     }
@@ -162,8 +170,9 @@ public final class StoreCalls implements AutoCloseable {
                 thread = Thread.currentThread();
             }
             try {
-                progress();
+                requireWanted();
                 result = task.run(this::progress);
+                transferNs = nowNs();
             } catch (final Throwable thrown) {
                 error = thrown;
             }
@@ -175,11 +184,16 @@ public final class StoreCalls implements AutoCloseable {
             }
         }
 
-        private void progress() throws IOException {
+        private void requireWanted() throws IOException {
             if (isGivenUp) {
                 throw new InterruptedIOException("the request was given up");
             }
+        }
+
+        private void progress() throws IOException {
+            requireWanted();
             progressNs = nowNs();
+            transferNs = progressNs;
         }
 
         private void giveUp() {

@@ -18,7 +18,7 @@ final class ReleaseRecorder {
     private static final Pattern API =
             Pattern.compile("io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.(?!thread)\\w+)?"
                     + "|coordination\\.zk\\.embedded"
-                    + "|security|metrics|migration|junit|micrometer|statemachine)\\.[^.]+|wire\\.ErrorCode)");
+                    + "|security|metrics|migration|junit|micrometer|statemachine|remote\\.s3)\\.[^.]+|wire\\.ErrorCode)");
 
     private ReleaseRecorder() {}
 

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -27,6 +28,9 @@ public final class LockFile implements Closeable {
 
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;
+
+    private @Nullable FileLock guardLock;
+    private @Nullable FileLock fileLock;
 
     private LockFile() {}
 
@@ -58,7 +62,7 @@ public final class LockFile implements Closeable {
                 Integer.toUnsignedLong(String.valueOf(file.getFileName()).hashCode());
         try {
             guard = AsynchronousFileChannel.open(Objects.requireNonNull(file.getParent()), StandardOpenOption.READ);
-            guard.tryLock(position, 1, true);
+            guardLock = guard.tryLock(position, 1, true);
             return true;
         } catch (OverlappingFileLockException heldInThisJvm) {
             return false;
@@ -73,7 +77,8 @@ public final class LockFile implements Closeable {
                 ? AsynchronousFileChannel.open(file, StandardOpenOption.READ)
                 : AsynchronousFileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
-            return channel.tryLock(FIRST_BYTE, BYTES, isShared) != null;
+            fileLock = channel.tryLock(FIRST_BYTE, BYTES, isShared);
+            return fileLock != null;
         } catch (OverlappingFileLockException heldWithoutGuard) {
             // Held through a link in another directory, or by other code. Closing the descriptor would release that
             // lock, so it is leaked. Unlike a FileChannel, this channel is not closed by the garbage collector.
@@ -87,12 +92,17 @@ public final class LockFile implements Closeable {
     @Override
     public void close() throws IOException {
         try {
-            if (channel != null) {
-                channel.close();
-            }
+            close(channel, fileLock);
         } finally {
-            if (guard != null) {
-                guard.close();
+            close(guard, guardLock);
+        }
+    }
+
+    /** A channel that runs out of memory while it closes keeps its locks for good. Releasing one allocates nothing. */
+    private static void close(@Nullable AsynchronousFileChannel opened, @Nullable FileLock lock) throws IOException {
+        try (opened) {
+            if (lock != null && lock.isValid()) {
+                lock.release();
             }
         }
     }
