@@ -224,7 +224,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Restores a log from its archive into an empty directory, with its settings and reader positions. Open it
+     * Restores a log from its archive into a directory that has none, with its settings and reader positions. Open it
      * afterwards as usual: it reads old records from the archive, and continues to upload there. Only a compacted log
      * is downloaded first. The log that wrote the archive is {@linkplain WriterFencedException fenced}; for a copy that
      * leaves it alone, and for progress, see {@link RemoteLog}.

@@ -71,7 +71,7 @@ final class LogRestore {
                 download(log, manifest, from, manifest.endOffset());
             }
             new RemoteFile(location, 0, manifest).write(fileSystem, directory);
-            final RemoteSummary restored = summaryOf(location, manifest, manifest.startOffset(), manifest.endOffset());
+            final RemoteSummary restored = summaryOf(location, manifest);
             finish(
                     restored,
                     SettingsFile.apply(manifest.settings(), LogConfig.builder())
@@ -105,7 +105,7 @@ final class LogRestore {
             final RemoteSummary copied;
             try (Log log = begin()) {
                 download(log, manifest, manifest.startOffset(), endOffset);
-                copied = summaryOf(location, manifest, log.logStartOffset(), log.logEndOffset());
+                copied = summaryOf(location, manifest, log.logStartOffset(), log.logEndOffset(), log.sizeBytes());
             }
             // Values from the old objects could lack their tombstones from the new ones.
             if (!current.get()
@@ -123,14 +123,24 @@ final class LogRestore {
         }
     }
 
-    static RemoteSummary summaryOf(String location, Manifest manifest, long startOffset, long endOffset) {
+    static RemoteSummary summaryOf(String location, Manifest manifest) {
+        return summaryOf(
+                location,
+                manifest,
+                manifest.startOffset(),
+                manifest.endOffset(),
+                manifest.contents().bytes());
+    }
+
+    private static RemoteSummary summaryOf(
+            String location, Manifest manifest, long startOffset, long endOffset, long sizeBytes) {
         final Map<String, Long> positions = new TreeMap<>(manifest.positions());
         positions.replaceAll((name, offset) -> Math.min(offset, endOffset));
         return new RemoteSummary(
                 location,
                 startOffset,
                 endOffset,
-                manifest.contents().bytes(),
+                sizeBytes,
                 Instant.ofEpochMilli(manifest.clock().wallMs()),
                 manifest.writer().generation(),
                 manifest.settings(),
@@ -172,6 +182,7 @@ final class LogRestore {
                     || (baseOffset == 0 && !UnfinishedDirectory.isOfAnEmptyLog(fileSystem, file))
                     || LogFile.inLogDirectory(name) == null
                     || LogFile.DAMAGED.matches(name)
+                    || LogFile.REPLICA.matches(name)
                     || LogFile.REMOTE.matches(name)) {
                 return true;
             }
@@ -180,8 +191,10 @@ final class LogRestore {
     }
 
     private void download(Log log, Manifest manifest, long fromOffset, long endOffset) throws IOException {
-        final ByteMeter meter = new ByteMeter(
-                progress, fromOffset < endOffset ? manifest.contents().bytes() : 0);
+        final double share =
+                (double) (endOffset - fromOffset) / Math.max(1, manifest.endOffset() - manifest.startOffset());
+        final ByteMeter meter =
+                new ByteMeter(progress, Math.round(share * manifest.contents().bytes()));
         long start = fromOffset;
         while (true) {
             try {

@@ -27,7 +27,7 @@ public final class RemoteLog implements AutoCloseable {
     /** Receives the progress of a download, on the calling thread. */
     @FunctionalInterface
     public interface Progress {
-        /** Called about every MiB, and at the end with equal numbers. */
+        /** Called about every MiB, and at the end with equal numbers. The total of a partial copy is an estimate. */
         void update(long doneBytes, long totalBytes);
     }
 
@@ -60,7 +60,7 @@ public final class RemoteLog implements AutoCloseable {
     /** Returns what the archive holds. Reads only its manifest. */
     public RemoteSummary describe() {
         final Manifest manifest = manifest();
-        return LogRestore.summaryOf(location, manifest, manifest.startOffset(), manifest.endOffset());
+        return LogRestore.summaryOf(location, manifest);
     }
 
     private Manifest manifest() {

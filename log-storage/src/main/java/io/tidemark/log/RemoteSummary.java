@@ -11,7 +11,7 @@ import java.util.TreeMap;
  * @param location where the archive is
  * @param startOffset the first offset
  * @param endOffset the restore point: the offset after the last record
- * @param sizeBytes the size of the archive's batches
+ * @param sizeBytes the size of the batches
  * @param updated when the archive was last written, by the writer's wall clock
  * @param generation rises whenever a log opens or restores the archive
  * @param settings the log's stored settings as text, by their names in {@link LogConfig} and {@link RemoteConfig}

@@ -10,12 +10,14 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.log.io.FileSystem;
 import java.nio.file.Files;
 import java.util.Calendar;
 import java.util.Date;
 import java.util.Random;
 import java.util.Timer;
 import java.util.UUID;
+import org.agrona.concurrent.SystemNanoClock;
 
 /** Checks the module's dependencies, its pure packages, and the calls reserved for the I/O layer. */
 @AnalyzeClasses(packages = "io.tidemark.log", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -63,6 +65,19 @@ class ArchitectureTest {
                     "org.jspecify..");
 
     /** No clock, thread, file, socket or logger. {@code System} includes {@code System.Logger}. */
+    @ArchTest
+    static final ArchRule UPLOAD_IS_PURE = noClasses()
+            .that()
+            .resideInAPackage("io.tidemark.log.upload")
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(
+                            "java.util.concurrent..",
+                            "java.nio.file..",
+                            "java.net..",
+                            "java.time..",
+                            "io.tidemark.log.thread")
+                    .or(belongToAnyOf(System.class, Thread.class, FileSystem.class, SystemNanoClock.class)));
+
     @ArchTest
     static final ArchRule RETENTION_IS_PURE = classes()
             .that()

@@ -37,7 +37,8 @@ class ArchiveCrashTest {
     private static final int STRIDE = Boolean.getBoolean("tidemark.long") ? 1 : 7;
     private static final Path DATA = Path.of("/data");
     private static final TopicPartition NAME = DirectoryLayout.STANDALONE;
-    private static final LogStoreConfig CONFIG = LogStoreConfig.builder().retentionInterval(Duration.ofMillis(1)).build();
+    private static final LogStoreConfig CONFIG =
+            LogStoreConfig.builder().retentionInterval(Duration.ofMillis(1)).build();
 
     private FileSystem disk;
     private FaultyFileSystem files;
@@ -139,7 +140,8 @@ class ArchiveCrashTest {
             for (int i = 0; i < 2; i++) {
                 append(log, 16);
                 upload(log);
-                await(() -> logs.maintain() == 0 && (files.hasCrashed() || log.remoteStatus().localStartOffset() > uploaded - 70));
+                await(() -> logs.maintain() == 0
+                        && (files.hasCrashed() || log.remoteStatus().localStartOffset() > uploaded - 70));
             }
             log.positions().commit("mail", 120);
             deleted = log.deleteRecordsBefore(92);
@@ -167,7 +169,9 @@ class ArchiveCrashTest {
     }
 
     private void checkWhole(Log log, long start) throws InterruptedException {
-        assertTrue(log.logEndOffset() >= uploaded && (log.logStartOffset() == start || log.logStartOffset() == 92), log::toString);
+        assertTrue(
+                log.logEndOffset() >= uploaded && (log.logStartOffset() == start || log.logStartOffset() == 92),
+                log::toString);
         assertTrue(log.positions().committed("mail").orElse(0) >= position);
         append(log, 1);
         assertEquals(log.logEndOffset(), log.upload(WAIT));
@@ -179,7 +183,8 @@ class ArchiveCrashTest {
     void shouldNeverOpenAHalfRestoredLogAndRestoreItAgain(CleanupPolicy policy) throws Exception {
         final MemoryObjectStore archive = new MemoryObjectStore();
         try (LogStore logs = open(new MemoryFileSystem(16 << 10), DATA)) {
-            final Log log = logs.openShared("first", small(at(archive)).cleanupPolicy(policy).build());
+            final Log log = logs.openShared(
+                    "first", small(at(archive)).cleanupPolicy(policy).build());
             for (int i = 0; i < 6; i++) {
                 log.append(value(i), value(i));
             }

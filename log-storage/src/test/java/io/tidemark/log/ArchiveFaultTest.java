@@ -140,7 +140,8 @@ class ArchiveFaultTest {
     @Test
     void shouldUploadAllLogsOfAStoreTogetherWhenItCloses() {
         final CountDownLatch puts = new CountDownLatch(3);
-        final List<MemoryObjectStore> stores = Stream.generate(MemoryObjectStore::new).limit(3).toList();
+        final List<MemoryObjectStore> stores =
+                Stream.generate(MemoryObjectStore::new).limit(3).toList();
         try (LogStore logs = LogStore.open(directory, EAGER)) {
             for (final MemoryObjectStore own : stores) {
                 append(logs.openShared("log" + stores.indexOf(own), small(own).build()), 1);
@@ -261,9 +262,11 @@ class ArchiveFaultTest {
     void shouldLeaveTheFreeSpaceToAppends() throws Exception {
         write(100);
         final FaultyFileSystem disk = new FaultyFileSystem();
-        final LogStoreConfig config = LogStoreConfig.builder().reserveBytes(1 << 20).build();
+        final LogStoreConfig config =
+                LogStoreConfig.builder().reserveBytes(1 << 20).build();
         final Path cache = directory.resolve("log/log-0/tidemark.cache");
-        try (LogStore logs = LogStore.open(directory.resolve("log"), config, disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
+        try (LogStore logs = LogStore.open(
+                directory.resolve("log"), config, disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
             final Log log = logs.openShared("log", tiered(store).build());
             disk.usableBytes(1_000);
             assertRecords(log, 0, 500);

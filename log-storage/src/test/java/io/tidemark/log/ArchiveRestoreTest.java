@@ -123,6 +123,8 @@ class ArchiveRestoreTest {
             remote.onProgress((done, total) -> progress.add(total - done));
             assertEquals(200, remote.copyTo(directory.resolve("offset"), 203).endOffset());
             assertEquals(0, progress.get(progress.size() - 1));
+            assertTrue(remote.copyTo(directory.resolve("half"), 250).sizeBytes()
+                    < remote.describe().sizeBytes() * 0.6);
             assertEquals(
                     100,
                     remote.copyTo(directory.resolve("time"), Instant.ofEpochMilli(timeOf(99)))
@@ -155,6 +157,7 @@ class ArchiveRestoreTest {
                 (key.equals(last) ? DOWN : MemoryObjectStore.HEALTHY).send(operation, key, request));
         assertThrows(RemoteStoreException.class, () -> remote.copyTo(directory.resolve("new"), Long.MAX_VALUE));
         assertFails(StorageException.class, "run the restore again", () -> Log.open(directory.resolve("new")));
+        assertFalse(Log.verify(directory.resolve("new")).isIntact());
         store.use(MemoryObjectStore.HEALTHY);
         remote.copyTo(directory.resolve("new"), Long.MAX_VALUE);
         try (Log log = Log.open(directory.resolve("new"))) {
@@ -177,7 +180,8 @@ class ArchiveRestoreTest {
                 request.run();
             });
             try (RemoteLog overtaken = RemoteLog.open(slow)) {
-                assertEquals(302, overtaken.copyTo(directory.resolve("copy"), 500).startOffset());
+                assertEquals(
+                        302, overtaken.copyTo(directory.resolve("copy"), 500).startOffset());
             }
         }
         try (Log copy = Log.open(directory.resolve("copy"))) {

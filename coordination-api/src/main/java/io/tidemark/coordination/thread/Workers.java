@@ -68,7 +68,8 @@ public final class Workers implements Executor {
 
     private void startThread() {
         for (final Worker worker : workers) {
-            if (!worker.isRunning) {
+            // An error outside a task may have ended the thread.
+            if (!worker.isRunning || (worker.thread != null && !worker.thread.isAlive())) {
                 final Thread thread = runner.newThread(worker);
                 thread.start();
                 worker.thread = thread;

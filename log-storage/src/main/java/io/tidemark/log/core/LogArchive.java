@@ -252,7 +252,8 @@ public final class LogArchive {
     private boolean awaitLastUpload(long ticket, boolean mayWait) throws InterruptedException {
         final long timeoutNs = !mayWait ? 0 : progress.isRetrying() ? CLOSE_RETRYING_NS : CLOSE_NS;
         final long startNs = SystemNanoClock.INSTANCE.nanoTime();
-        return progress.awaitRound(ticket, timeoutNs, true) || SystemNanoClock.INSTANCE.nanoTime() - startNs < timeoutNs;
+        return progress.awaitRound(ticket, timeoutNs, true)
+                || SystemNanoClock.INSTANCE.nanoTime() - startNs < timeoutNs;
     }
 
     private void warnIfUnfinished(long ticket) {
@@ -260,7 +261,8 @@ public final class LogArchive {
             progress.log(
                     Level.WARNING,
                     "the log closes before its upload has finished: location=" + location + ", remoteEndOffset="
-                            + status().remoteEndOffset() + ", logEndOffset=" + segments.view().endOffset()
+                            + status().remoteEndOffset() + ", logEndOffset="
+                            + segments.view().endOffset()
                             + (progress.isFenced() ? "; it is fenced" : "; its next open continues the upload"));
         }
     }

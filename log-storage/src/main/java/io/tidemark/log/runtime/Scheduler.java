@@ -30,8 +30,8 @@ public final class Scheduler {
     // Guarded by the lock.
     private final List<JobQueue> queues = new ArrayList<>();
     private final List<Worker> workers = new ArrayList<>();
-    /** Threads that have left {@link #workers} and may still be alive. */
-    private final ArrayList<Thread> ending = new ArrayList<>();
+    /** Threads that have left {@link #workers} and may still be alive. Sized, or {@code ensureCapacity} is lazy. */
+    private final ArrayList<Thread> ending = new ArrayList<>(THREADS_KEPT);
 
     private @Nullable Job woken;
     private @Nullable Worker leader;

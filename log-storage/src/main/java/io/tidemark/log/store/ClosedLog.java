@@ -159,6 +159,11 @@ final class ClosedLog {
      */
     boolean salvage(Repair repair, Findings findings, DeferredFileCleanup cleanup, @Nullable ObjectStore remote)
             throws IOException {
+        if (fileSystem.exists(LogFile.RESTORING.in(logDir.directory()))) {
+            findings.problem("the restore of the log has not finished: directory=" + logDir.directory()
+                    + "; salvage changes nothing, run the restore again");
+            return false;
+        }
         final RemoteFile file = repair == Repair.HARMLESS ? null : RemoteFile.read(fileSystem, logDir.directory());
         try (ArchiveFill archive = new ArchiveFill(logDir, file, remote)) {
             final long start = file == null || file.manifest().compacts() ? Long.MAX_VALUE : file.startOffset();

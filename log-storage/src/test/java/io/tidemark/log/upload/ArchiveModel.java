@@ -77,7 +77,8 @@ final class ArchiveModel {
 
     void run() throws IOException {
         final ModelLog first = new ModelLog("log", null);
-        first.known = new Claim(store, first.logId, newId()).create(stateOf(first)).manifest();
+        first.known =
+                new Claim(store, first.logId, newId()).create(stateOf(first)).manifest();
         last = first.known;
         open(first);
         hasFaults = true;
@@ -138,7 +139,9 @@ final class ArchiveModel {
         deletedBelowMax = Math.max(deletedBelowMax, log.deletedBelow);
         log.deleteBelow(log.deletedBelow);
         if (mutant == Mutant.OBJECTS_DELETED_BEFORE_THE_START) {
-            store.objects().subMap(Entry.PREFIX, Entry.keysFrom(log.deletedBelow)).clear();
+            store.objects()
+                    .subMap(Entry.PREFIX, Entry.keysFrom(log.deletedBelow))
+                    .clear();
             checkStore();
         }
     }
@@ -148,7 +151,9 @@ final class ArchiveModel {
         try {
             final Manifest found = mutant == Mutant.RESTORE_KEEPS_THE_GENERATION
                     ? last
-                    : new Claim(clientOf(null), logId, newId()).takeOver(nowMs, nowMs).manifest();
+                    : new Claim(clientOf(null), logId, newId())
+                            .takeOver(nowMs, nowMs)
+                            .manifest();
             logs.stream()
                     .filter(log -> log.known.sequence() <= found.sequence())
                     .forEach(log -> replacedLogIds.add(log.logId));
@@ -178,7 +183,9 @@ final class ArchiveModel {
             log.safeBelow = 0;
         } catch (final IOException e) {
             if (mutant == Mutant.TIMEOUT_TAKEN_FOR_FAILURE) {
-                store.objects().subMap(Entry.keysFrom(log.known.endOffset() + 1), "p").clear();
+                store.objects()
+                        .subMap(Entry.keysFrom(log.known.endOffset() + 1), "p")
+                        .clear();
             }
         } catch (final Crash e) {
             log.restart(newId());
@@ -262,7 +269,10 @@ final class ArchiveModel {
                         final Object result = method.invoke(client, arguments);
                         if (mutant == Mutant.SWEEP_OF_LATER_GENERATIONS && name.equals("list")) {
                             final long own = log.uploader.manifest().writer().generation();
-                            store.objects().subMap(Entry.PREFIX, "p").keySet().removeIf(key -> Entry.Key.parse(key).generation() > own);
+                            store.objects()
+                                    .subMap(Entry.PREFIX, "p")
+                                    .keySet()
+                                    .removeIf(key -> Entry.Key.parse(key).generation() > own);
                         }
                         return result;
                     } catch (final InvocationTargetException e) {
@@ -278,7 +288,8 @@ final class ArchiveModel {
             if (!now.equals(last)) {
                 assertEquals(last.sequence() + 1, now.sequence(), "a write of the manifest was overwritten");
                 assertFalse(replacedLogIds.contains(now.writer().logId()), "a log writes after its restore");
-                assertTrue(now.writer().equals(last.writer()) || now.writer().generation() > last.writer().generation());
+                assertTrue(now.writer().equals(last.writer())
+                        || now.writer().generation() > last.writer().generation());
                 assertTrue(now.endOffset() >= last.endOffset() && now.startOffset() >= last.startOffset());
                 assertTrue(
                         now.startOffset() <= Math.max(last.startOffset(), deletedBelowMax)
@@ -307,7 +318,8 @@ final class ArchiveModel {
             for (int at = 0; at < bytes.length; at += (int) BatchDescriptor.sizeInBytes(buffer, at)) {
                 final byte[] batch = Arrays.copyOfRange(bytes, at, at + (int) BatchDescriptor.sizeInBytes(buffer, at));
                 assertEquals(next, BatchDescriptor.baseOffset(buffer, at));
-                assertArrayEquals(uploaded.computeIfAbsent(next++, offset -> batch), batch, "an uploaded record changed");
+                assertArrayEquals(
+                        uploaded.computeIfAbsent(next++, offset -> batch), batch, "an uploaded record changed");
             }
             assertEquals(entry.endOffset(), next);
         }
@@ -343,7 +355,10 @@ final class ArchiveModel {
             final EntryTree tree = new EntryTree(store);
             for (final String key : store.list(Entry.PREFIX, "", Integer.MAX_VALUE)) {
                 final long end = Entry.Key.parse(key).endOffset();
-                assertTrue(end > last.startOffset() && tree.contains(last.contents().entries(), key, end), key);
+                assertTrue(
+                        end > last.startOffset()
+                                && tree.contains(last.contents().entries(), key, end),
+                        key);
             }
         }
     }

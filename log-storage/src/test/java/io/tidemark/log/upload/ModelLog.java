@@ -77,7 +77,16 @@ final class ModelLog implements BatchInput {
 
     LocalState state(long limit, RetentionRules rules, long nowMs) {
         return new LocalState(
-                start, deletedBelow, limit, 0, rules, Manifest.Compaction.NONE, Map.of(), Map.of("reader", flushed), nowMs, nowMs);
+                start,
+                deletedBelow,
+                limit,
+                0,
+                rules,
+                Manifest.Compaction.NONE,
+                Map.of(),
+                Map.of("reader", flushed),
+                nowMs,
+                nowMs);
     }
 
     @Override
