@@ -176,7 +176,7 @@ class ArchiveFaultTest {
     }
 
     @Test
-    void shouldSweepWhatAFailedUploadLeftDespiteAnIncompleteListing() throws Exception {
+    void shouldSweepWhatAFailedUploadLeft() throws Exception {
         try (Log log = open("log", LogConfig.builder().remote(store))) {
             final AtomicInteger puts = new AtomicInteger();
             store.objects().put("objects/notes.txt", new byte[1]);
@@ -193,17 +193,19 @@ class ArchiveFaultTest {
         }
     }
 
-    @Test
-    void shouldKeepUploadingIfTheStoreRefusesDeletions() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"delete", "list"})
+    void shouldUploadAndReadIfTheStoreRefusesACleanupRequest(String refused) throws Exception {
         try (Log log = open("log", tiered(store))) {
             store.use((operation, key, request) ->
-                    (operation.equals("delete") ? DOWN : MemoryObjectStore.HEALTHY).send(operation, key, request));
+                    (operation.equals(refused) ? DOWN : MemoryObjectStore.HEALTHY).send(operation, key, request));
             spill(log, 40);
             log.deleteRecordsBefore(200);
             log.upload(WAIT);
             await(() -> log.remoteStatus().error() != null);
             spill(log, 40);
             assertEquals(RemoteStatus.State.ACTIVE, log.remoteStatus().state());
+            assertRecords(log, 200, 400);
         }
     }
 

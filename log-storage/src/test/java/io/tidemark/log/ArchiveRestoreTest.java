@@ -193,6 +193,43 @@ class ArchiveRestoreTest {
         return small(store).cleanupPolicy(CleanupPolicy.COMPACT).tombstoneRetention(Duration.ZERO);
     }
 
+    @Test
+    void shouldCountEachRecordOnceForSizeRetentionAfterARestore() throws Exception {
+        try (Log log = open("log", small(store).retentionBytes(200_000))) {
+            append(log, 100);
+        }
+        final long bytes = remote.describe().sizeBytes();
+        remote.restore(directory.resolve("new"));
+        try (Log log = open("new", small(store))) {
+            append(log, 50);
+            log.upload(WAIT);
+            assertEquals(bytes + log.sizeBytes(), remote.describe().sizeBytes());
+            assertRecords(log, 0, 750);
+        }
+    }
+
+    @Test
+    void shouldTellARestoredReaderOfTombstonesThatItMissed() {
+        final LogConfig.Builder local =
+                LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).tombstoneRetention(Duration.ZERO);
+        try (Log log = open("log", local)) {
+            log.append(value(0), value(0));
+            log.positions().commit("mail", 1);
+            log.append(value(0), null);
+            log.append(value(2), value(2));
+            while (log.tombstonesRemovedBelow() == 0) {
+                log.compact();
+            }
+        }
+        open("log", local.remote(store)).close();
+        remote.restore(directory.resolve("new"));
+        try (Log log = open("new", local);
+                LogTail tail = log.positions().tail("mail")) {
+            assertThrows(MissedTombstonesException.class, tail::advance);
+            assertRecord(2, log.read(0, 9).get(0));
+        }
+    }
+
     private static Map<String, String> tableOf(Log log) {
         final Map<String, String> table = new TreeMap<>();
         for (final LogRecord record : log.read(log.logStartOffset(), 100_000)) {

@@ -243,6 +243,16 @@ class ArchiveTest {
     }
 
     @Test
+    void shouldUploadHeldAppendsAtClose() {
+        try (Log log = Log.openSingleWriter(
+                directory, small(store).durability(LogDurability.FSYNCED).build())) {
+            log.holdAppends();
+            log.append(value(0));
+        }
+        assertEquals(1, describe().endOffset());
+    }
+
+    @Test
     void shouldKeepManyObjectsInPages() throws Exception {
         try (Log log = open(tiered(store))) {
             for (int i = 0; i < 200; i++) {

@@ -268,6 +268,12 @@ public final class LogArchive {
     }
 
     private boolean isUploaded() {
+        try {
+            // Held appends are not in the log end yet.
+            flusher.flush();
+        } catch (final StorageException | IllegalStateException e) {
+            // The close reports it.
+        }
         final Manifest manifest = segments.remote().file().manifest();
         final LocalState state = source.state();
         return manifest.endOffset() == segments.view().endOffset()
