@@ -88,6 +88,11 @@ public final class BlockIndex {
             maxTimestamp = Math.max(maxTimestamp, timestamp);
         }
 
+        /** Returns how many bytes of further batches fit the current block. */
+        int room() {
+            return (int) Math.max(0, BLOCK_BYTES - blockBytes);
+        }
+
         void update(byte[] bytes, int from, int length) {
             crc.update(bytes, from, length);
         }

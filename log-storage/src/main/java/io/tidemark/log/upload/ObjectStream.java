@@ -9,8 +9,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteOrder;
 import java.util.Arrays;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
@@ -40,6 +40,7 @@ final class ObjectStream extends InputStream {
     private final CRC32C crc = new CRC32C();
     private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
     private int position;
+    private int batchAt;
     private int size;
     private int left;
     private long nextOffset;
@@ -94,15 +95,7 @@ final class ObjectStream extends InputStream {
         }
         int done = 0;
         while (trailer == null && done < length && (left > 0 || beginBatch())) {
-            final int count = Math.min(left, length - done);
-            buffer.getBytes(position, into, at + done, count);
-            index.update(into, at + done, count);
-            if (expectedIndex == null) {
-                verify(into, at + done, count);
-            }
-            position += count;
-            left -= count;
-            done += count;
+            done += copy(into, at + done, length - done);
         }
         if (done > 0 || length == 0) {
             return done;
@@ -117,15 +110,52 @@ final class ObjectStream extends InputStream {
         return trailer.read(into, at, length);
     }
 
+    /** Continues the current batch, and adds whole ones of its block. Small batches so share a copy and a checksum. */
+    private int copy(byte[] into, int at, int length) {
+        final int copied = Math.min(Math.min(length, buffer.capacity() - position), left + index.room());
+        buffer.getBytes(position, into, at, copied);
+        int done = 0;
+        do {
+            final int count = Math.min(left, copied - done);
+            if (expectedIndex == null) {
+                verify(into, at + done, count);
+            }
+            position += count;
+            left -= count;
+            done += count;
+        } while (done < copied && beginCopiedBatch(copied - done));
+        index.update(into, at, done);
+        last = Manifest.LastBatch.at(buffer, batchAt);
+        return done;
+    }
+
+    /** Leaves a batch at any boundary to {@link #beginBatch}. */
+    private boolean beginCopiedBatch(int copied) {
+        final long batchBytes = BatchDescriptor.sizeInBytes(buffer, position);
+        final long endOffset = BatchDescriptor.lastOffset(buffer, position) + 1;
+        final long baseOffset = BatchDescriptor.baseOffset(buffer, position);
+        if (batchBytes > copied
+                || bytes >= range.bytesMax
+                || baseOffset < nextOffset
+                || baseOffset >= range.limit
+                || endOffset > range.limit) {
+            return false;
+        }
+        begin((int) batchBytes, endOffset);
+        return true;
+    }
+
     private void verify(byte[] copy, int at, int count) {
         final int unchecked = Math.max(0, BatchDescriptor.ATTRIBUTES - (size - left));
         if (count > unchecked) {
             crc.update(copy, at + unchecked, count - unchecked);
         }
-        if (count == left
-                && (int) crc.getValue() != Objects.requireNonNull(last).crc()) {
-            throw new CorruptLogException("a batch is corrupt, so it is not uploaded: baseOffset=" + last.baseOffset()
-                    + "; run 'tidemark log salvage' or Log.salvage");
+        if (count == left) {
+            if ((int) crc.getValue() != buffer.getInt(batchAt + BatchDescriptor.CRC, ByteOrder.BIG_ENDIAN)) {
+                throw new CorruptLogException("a batch is corrupt, so it is not uploaded: baseOffset="
+                        + BatchDescriptor.baseOffset(buffer, batchAt) + "; run 'tidemark log salvage' or Log.salvage");
+            }
+            crc.reset();
         }
     }
 
@@ -156,17 +186,19 @@ final class ObjectStream extends InputStream {
             throw new WriterFencedException("the archive ends within a batch of the log: remoteEndOffset=" + nextOffset
                     + "; restore the log, or give it a new location");
         }
-        size = (int) BatchDescriptor.sizeInBytes(buffer, position);
+        begin((int) BatchDescriptor.sizeInBytes(buffer, position), BatchDescriptor.lastOffset(buffer, position) + 1);
+        return true;
+    }
+
+    private void begin(int batchBytes, long endOffset) {
+        final long timestamp = BatchDescriptor.maxTimestamp(buffer, position);
+        batchAt = position;
+        size = batchBytes;
         left = size;
         bytes += size;
-        nextOffset = BatchDescriptor.lastOffset(buffer, position) + 1;
-        maxTimestamp = Math.max(maxTimestamp, BatchDescriptor.maxTimestamp(buffer, position));
-        index.begin(size, nextOffset, BatchDescriptor.maxTimestamp(buffer, position));
-        if (expectedIndex == null) {
-            last = Manifest.LastBatch.at(buffer, position);
-            crc.reset();
-        }
-        return true;
+        nextOffset = endOffset;
+        maxTimestamp = Math.max(maxTimestamp, timestamp);
+        index.begin(size, nextOffset, timestamp);
     }
 
     /** Salvage may have declared a loss across the boundary of an object. */
