@@ -27,6 +27,11 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-log-storage</artifactId>
+      <classifier>fixtures</classifier>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-coordination-api</artifactId>
     </dependency>
     <dependency>

@@ -1,11 +1,15 @@
 package io.tidemark.jmh;
 
 import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogTail;
+import io.tidemark.log.io.fake.MemoryObjectStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -31,6 +35,9 @@ import org.openjdk.jmh.infra.BenchmarkParams;
  * <p>The methods that end in {@code Append} time each call, at 200,000 per second. Those that end in {@code Tail} time
  * from before the call until a spinning reader has a copy of the record, at 20,000 per second. Each time includes one
  * read of the clock. Only Tidemark stores a timestamp, computes and verifies a checksum, and fsyncs in the background.
+ *
+ * <p>In {@link #hungArchiveAppend}, the log has an archive whose store blocks every call. Its upload is given up and
+ * repeated every second instead of every 30 s, so that the iterations include those attempts.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
@@ -85,16 +92,29 @@ public class LatencyBenchmark extends PeerBenchmark {
             writer = () -> log.append(1);
             reader = log::poll;
         } else {
-            Log log = Log.open(directory.path().resolve("log"));
+            Semaphore requests = new Semaphore(Integer.MAX_VALUE);
+            Log log = Log.openShared(
+                    directory.path().resolve("log"),
+                    params.getBenchmark().contains(".hungArchive") ? archivedTo(requests) : LogConfig.defaults());
+            requests.drainPermits();
             LogTail tail = log.tail(0);
             byte[] value = new byte[VALUE_BYTES];
             opened = () -> {
+                requests.release(Integer.MAX_VALUE);
                 tail.close();
                 log.close();
             };
             writer = () -> log.append(value);
             reader = tail::advance;
         }
+    }
+
+    private static LogConfig archivedTo(Semaphore requests) {
+        return LogConfig.builder()
+                .remote(new ForwardingStore(new MemoryObjectStore(), requests::acquire))
+                .uploadInterval(Duration.ofSeconds(1))
+                .remoteTimeout(Duration.ofSeconds(1))
+                .build();
     }
 
     @Setup(Level.Iteration)
@@ -110,6 +130,11 @@ public class LatencyBenchmark extends PeerBenchmark {
 
     @Benchmark
     public void tidemarkAppend(Percentiles result) {
+        result.set(appendLatencies());
+    }
+
+    @Benchmark
+    public void hungArchiveAppend(Percentiles result) {
         result.set(appendLatencies());
     }
 

@@ -16,9 +16,11 @@ final class RecordSource {
 
     /** Appends about 128 MiB. */
     void fill(Log log) {
-        for (long left = FilledLogs.records(FilledLogs.BYTES, batchRecords, value.length);
-                left > 0;
-                left -= batchRecords) {
+        fill(log, FilledLogs.BYTES);
+    }
+
+    void fill(Log log, long bytes) {
+        for (long left = FilledLogs.records(bytes, batchRecords, value.length); left > 0; left -= batchRecords) {
             if (batchRecords == 1) {
                 log.append(value);
             } else {

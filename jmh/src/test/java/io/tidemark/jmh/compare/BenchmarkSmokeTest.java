@@ -36,6 +36,12 @@ class BenchmarkSmokeTest {
             "5",
             "logs",
             "10",
+            "objects",
+            "200",
+            "samples",
+            "1",
+            "latencyMs",
+            "1",
             "idleSeconds",
             "1");
 
