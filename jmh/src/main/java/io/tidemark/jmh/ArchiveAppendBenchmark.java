@@ -5,10 +5,12 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.RemoteStatus;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.fake.MemoryObjectStore;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.AuxCounters;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -39,6 +41,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 3)
 @State(Scope.Thread)
 public class ArchiveAppendBenchmark {
+    private static final int KEPT_BYTES = 64 << 10;
     private static final int SEGMENT_BYTES = 64 << 20;
     private static final long RETENTION_BYTES = 4L * SEGMENT_BYTES;
     private static final long BEHIND_BYTES_MAX = 3L * SEGMENT_BYTES;
@@ -53,7 +56,7 @@ public class ArchiveAppendBenchmark {
     public int pace;
 
     /**
-     * The archive. A store that is {@code discarding} reads each object and drops it, which stands for another machine
+     * The archive. A store that is {@code discarding} reads each object and drops its batches, which stands for another machine
      * without the cost of the network. A {@code directory} is on the log's own disk.
      */
     @Param({"discarding", "none", "directory"})
@@ -113,16 +116,22 @@ public class ArchiveAppendBenchmark {
                     super.put(key, length, content);
                     return;
                 }
-                byte[] buffer = new byte[64 << 10];
-                long left = length;
+                byte[] buffer = new byte[(int) Math.min(length, KEPT_BYTES)];
                 try (InputStream in = content.open()) {
-                    for (int count = 0; count >= 0; count = in.read(buffer)) {
-                        left -= count;
+                    for (long left = length - buffer.length; left > 0; left -= buffer.length) {
+                        in.readNBytes(buffer, 0, (int) Math.min(left, buffer.length));
+                    }
+                    if (in.readNBytes(buffer, 0, buffer.length) < buffer.length) {
+                        throw new IOException("the content ends early: key=" + key);
                     }
                 }
-                if (left != 0) {
-                    throw new IOException("the content has another length: key=" + key);
-                }
+                super.put(key, buffer.length, () -> new ByteArrayInputStream(buffer));
+            }
+
+            /** The uploader reads only the index, which ends the object. */
+            @Override
+            public @Nullable InputStream read(String key, long position, long length) throws IOException {
+                return super.read(key, Math.min(position, KEPT_BYTES - length), length);
             }
         };
     }

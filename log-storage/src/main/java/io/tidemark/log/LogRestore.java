@@ -6,6 +6,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.UnfinishedDirectory;
 import io.tidemark.log.remote.RemoteAccess;
@@ -15,8 +16,10 @@ import io.tidemark.log.store.ArchiveOpening;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.upload.Claim;
+import io.tidemark.log.upload.DamagedObjectException;
 import io.tidemark.log.upload.Manifest;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -43,6 +46,7 @@ final class LogRestore {
     private final FileSystem fileSystem;
     private final Path directory;
     private final PositionsFile positions;
+    private boolean salvages;
 
     LogRestore(
             LogStore store,
@@ -61,14 +65,17 @@ final class LogRestore {
     }
 
     /** Makes the log the writer of the archive. Downloads records only if the log is compacted. */
-    RemoteSummary takeOver() {
+    RemoteSummary takeOver(Manifest seen) {
         ArchiveOpening.requireOutside(location, directory.resolveSibling(""));
         try {
             final Manifest manifest;
             try (Log log = begin()) {
+                // First, so that a damaged archive does not fence a log that may be intact.
+                downloadIfCompacted(log, seen);
                 manifest = claim(log);
-                final long from = manifest.compacts() ? manifest.startOffset() : manifest.endOffset();
-                download(log, manifest, from, manifest.endOffset());
+                if (!manifest.contents().equals(seen.contents()) || manifest.compacts() != seen.compacts()) {
+                    downloadIfCompacted(log, manifest);
+                }
             }
             new RemoteFile(location, 0, manifest).write(fileSystem, directory);
             final RemoteSummary restored = summaryOf(location, manifest);
@@ -83,6 +90,14 @@ final class LogRestore {
         }
     }
 
+    private void downloadIfCompacted(Log log, Manifest manifest) throws IOException {
+        download(
+                log,
+                manifest,
+                manifest.compacts() ? manifest.startOffset() : manifest.endOffset(),
+                manifest.endOffset());
+    }
+
     private Manifest claim(Log log) {
         final StoreClock clock = log.core().owners().context().storeClock();
         final String run = RemoteAccess.newRun(fileSystem);
@@ -95,12 +110,14 @@ final class LogRestore {
                     .takeOver(clock.nowMs(), clock.wallClock().time())
                     .manifest();
         } catch (final IOException e) {
-            throw RemoteAccess.failed("the archive cannot be taken over", access.store(), e);
+            throw RemoteAccess.failed(
+                    "the archive cannot be taken over, which needs write access (a copy does not)", access.store(), e);
         }
     }
 
     /** Makes the log a separate copy of the records below an offset. */
-    RemoteSummary copy(Manifest manifest, long endOffset, Supplier<Manifest> current) {
+    RemoteSummary copy(Manifest manifest, long endOffset, Supplier<Manifest> current, OnCorruption onCorruption) {
+        salvages = onCorruption == OnCorruption.SALVAGE;
         try {
             final RemoteSummary copied;
             try (Log log = begin()) {
@@ -221,9 +238,41 @@ final class LogRestore {
 
     private void appendAll(Log log, Manifest manifest, long fromOffset, long endOffset, ByteMeter meter)
             throws IOException {
-        if (fromOffset > 0) {
+        if (fromOffset > 0 || log.logEndOffset() > 0) {
             log.truncateFullyAndStartAt(fromOffset);
         }
+        long next = fromOffset;
+        while (next < endOffset) {
+            try {
+                append(log, manifest, next, endOffset, meter);
+                return;
+            } catch (final DamagedObjectException e) {
+                if (!salvages) {
+                    throw e;
+                }
+                next = Math.min(e.nextOffset(), endOffset);
+                lose(log, next, e);
+            }
+        }
+    }
+
+    private void lose(Log log, long nextOffset, CorruptLogException cause) {
+        System.getLogger(LoggerNames.LOG)
+                .log(
+                        Level.WARNING,
+                        "the copy lacks records, which its tails report as lost: directory=" + directory
+                                + ", fromOffset=" + log.logEndOffset() + ", nextOffset=" + nextOffset + ", cause="
+                                + String.valueOf(cause.getMessage()).split(";", 2)[0]);
+        while (log.logEndOffset() < nextOffset) {
+            final long from = log.logEndOffset();
+            final byte[] lost = LostBatch.encode(
+                    from, Math.min(nextOffset, from + Integer.MAX_VALUE), Math.max(0, log.latestEpoch()));
+            log.appendReplicated(new UnsafeBuffer(lost), 0, lost.length, Integer.MAX_VALUE);
+        }
+    }
+
+    private void append(Log log, Manifest manifest, long fromOffset, long endOffset, ByteMeter meter)
+            throws IOException {
         access.reader().forEach(manifest, fromOffset, endOffset, (buffer, index, size) -> {
             if (BatchDescriptor.baseOffset(buffer, index) < log.logEndOffset() && log.sizeBytes() == 0) {
                 // The log starts within its first batch.

@@ -449,7 +449,7 @@ public final class LogStore implements AutoCloseable {
             }
             ArchiveOpening.requireNone(log, !storesSettings && !isReplica);
             if (storesSettings) {
-                log.storedSettings().open(mayDefer, null, () -> {});
+                log.storedSettings().open(mayDefer, null, location -> {});
             }
         } catch (final IOException | RuntimeException e) {
             storeMetadata.logOpened(log);

@@ -5,6 +5,7 @@ import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.remote.RemoteAccess;
 import io.tidemark.log.store.ArchiveOpening;
 import io.tidemark.log.store.DirectoryLayout;
@@ -35,6 +36,8 @@ public final class RemoteLog implements AutoCloseable {
     private final String location;
     private Progress progress = (doneBytes, totalBytes) -> {};
 
+    private OnCorruption onCorruption = OnCorruption.FAIL;
+
     private RemoteLog(RemoteConfig config) {
         JvmFlags.require();
         location = config.location();
@@ -57,6 +60,15 @@ public final class RemoteLog implements AutoCloseable {
         return this;
     }
 
+    /**
+     * Sets what a copy does about a missing or corrupt object, and returns this. The default is to fail. With {@link
+     * OnCorruption#SALVAGE}, it logs the offsets and marks them as lost, as {@link Log#salvage} does.
+     */
+    public RemoteLog onCorruption(OnCorruption action) {
+        onCorruption = Objects.requireNonNull(action, "action");
+        return this;
+    }
+
     /** Returns what the archive holds. Reads only its manifest. */
     public RemoteSummary describe() {
         final Manifest manifest = manifest();
@@ -69,7 +81,9 @@ public final class RemoteLog implements AutoCloseable {
             if (found == null) {
                 throw new RemoteStoreException(
                         "the location has no archive: location=" + location + ", missingKey=" + Manifest.KEY
-                                + "; pass the location that the log was opened with",
+                                + "; check the location, and that the store is mounted; a lost"
+                                + " manifest can be replaced with the file "
+                                + LogFile.REMOTE.text() + " beside the log's segments",
                         null);
             }
             return found.manifest();
@@ -116,14 +130,13 @@ public final class RemoteLog implements AutoCloseable {
     /** See {@link Log#restore}. */
     public RemoteSummary restore(Path dir) {
         // A wrong location leaves no directory behind.
-        manifest();
-        return inStandalone(dir, LogRestore::takeOver);
+        final Manifest seen = manifest();
+        return inStandalone(dir, restore -> restore.takeOver(seen));
     }
 
     /** Like {@link #restore(Path)}, for the log that {@link LogStore#openShared} then opens under a name. */
     public RemoteSummary restore(LogStore store, String name) {
-        manifest();
-        return new LogRestore(store, new TopicPartition(name, 0), access, location, progress).takeOver();
+        return new LogRestore(store, new TopicPartition(name, 0), access, location, progress).takeOver(manifest());
     }
 
     /**
@@ -143,13 +156,19 @@ public final class RemoteLog implements AutoCloseable {
     /** Like {@link #copyTo(Path, long)}, up to the first record whose timestamp is after a time. */
     public RemoteSummary copyTo(Path dir, Instant time) {
         final Manifest manifest = manifest();
-        final long after =
-                access.reader().offsetForTimestamp(manifest, 0, manifest.endOffset(), time.toEpochMilli() + 1);
+        final long after = access.reader().offsetForTimestamp(manifest, 0, manifest.endOffset(), millisAfter(time));
         if (after == manifest.startOffset()) {
             throw new IllegalArgumentException("the first record of the archive is after the time: location=" + location
                     + ", time=" + time + "; choose a later time");
         }
         return copy(dir, manifest, after == Log.NO_OFFSET ? manifest.endOffset() : after);
+    }
+
+    private static long millisAfter(Instant time) {
+        if (time.isBefore(Instant.EPOCH)) {
+            return 0;
+        }
+        return time.isBefore(Instant.ofEpochMilli(Long.MAX_VALUE)) ? time.toEpochMilli() + 1 : Long.MAX_VALUE;
     }
 
     private RemoteSummary copy(Path dir, Manifest manifest, long endOffset) {
@@ -161,7 +180,7 @@ public final class RemoteLog implements AutoCloseable {
                     + ", offset=" + endOffset + "; choose one from " + lowest + " to " + manifest.endOffset()
                     + (lowest > manifest.startOffset() ? ", because compaction has removed earlier values" : ""));
         }
-        return inStandalone(dir, restore -> restore.copy(manifest, endOffset, this::manifest));
+        return inStandalone(dir, restore -> restore.copy(manifest, endOffset, this::manifest, onCorruption));
     }
 
     private RemoteSummary inStandalone(Path dir, Function<LogRestore, RemoteSummary> action) {

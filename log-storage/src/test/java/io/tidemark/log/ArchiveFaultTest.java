@@ -14,6 +14,7 @@ import static io.tidemark.log.Archives.spill;
 import static io.tidemark.log.Archives.tiered;
 import static io.tidemark.log.Archives.timeOf;
 import static io.tidemark.log.Archives.value;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -38,6 +39,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
@@ -279,6 +281,95 @@ class ArchiveFaultTest {
             disk.usableBytes(1_000);
             assertThrows(DiskFullException.class, () -> append(log, 1_000));
             await(() -> Directories.describe(cache).isEmpty());
+        }
+    }
+
+    @Test
+    void shouldUploadAgainWhatWentBelowAnEmptyMountPoint() throws Exception {
+        final Path archive = directory.resolve("archive");
+        try (Log log = open("log", tiered(new DirectoryObjectStore(archive)))) {
+            spill(log, 20);
+            Files.move(archive, directory.resolve("disk"));
+            Files.createDirectory(archive);
+            append(log, 5);
+            assertFails(
+                    RemoteStoreException.class,
+                    "mounted",
+                    () -> log.core().archive().upload(WAIT, true));
+            Files.move(archive, directory.resolve("hidden"));
+            Files.move(directory.resolve("disk"), archive);
+            assertEquals(125, log.upload(WAIT));
+            try (RemoteLog remote = RemoteLog.open(archive.toString())) {
+                assertEquals(List.of(), remote.verify().problems());
+            }
+        }
+    }
+
+    @Test
+    void shouldNotBelieveAStoreThatDropsAnObject() throws Exception {
+        try (Log log = open("log", small(store));
+                RemoteLog remote = RemoteLog.open(store)) {
+            final AtomicBoolean hasDropped = new AtomicBoolean();
+            store.use((operation, key, request) -> {
+                if (!operation.equals("put") || hasDropped.getAndSet(true)) {
+                    request.run();
+                }
+            });
+            append(log, 1);
+            log.upload(WAIT);
+            assertEquals(List.of(), remote.verify().problems());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldNotDeleteTheLastCopyOfRecordsWhoseObjectIsGone(boolean isWhollyLocal) throws Exception {
+        try (Log log = open("log", small(store))) {
+            store.use(DOWN);
+            append(log, 100);
+            log.deleteRecordsBefore(isWhollyLocal ? 0 : 1);
+            store.use(MemoryObjectStore.HEALTHY);
+            log.upload(WAIT);
+            log.deleteRecordsBefore(isWhollyLocal ? 0 : 2);
+        }
+        final String key = dataKeys(store).get(0);
+        final byte[] object = store.objects().remove(key);
+        try (Log log = open("log", tiered(store))) {
+            if (!isWhollyLocal) {
+                await(() -> log.remoteStatus().error() instanceof CorruptLogException);
+                log.maintain();
+                assertEquals(2, log.remoteStatus().localStartOffset());
+                store.objects().put(key, object);
+            }
+            spill(log, 0);
+            assertArrayEquals(object, store.objects().get(key));
+            assertRecords(log, isWhollyLocal ? 0 : 2, 500);
+        }
+    }
+
+    @Test
+    void shouldNotStartANewArchiveWhereTheSettingsKnowOfOne() throws Exception {
+        write(40);
+        Files.delete(directory.resolve("log/log-0/tidemark.remote"));
+        store.objects().clear();
+        assertFails(RemoteStoreException.class, "has no manifest", () -> open("log", tiered(store)));
+        assertEquals(Map.of(), store.objects());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldSalvagePositionsFromTheLastUpload(boolean isMissing) throws Exception {
+        try (Log log = open("log", small(store))) {
+            append(log, 2);
+            log.positions().commit("mail", 7);
+        }
+        final Path file = directory.resolve("log/tidemark.positions");
+        Files.writeString(file, "position.mail=9");
+        if (isMissing) {
+            Files.delete(file);
+        }
+        try (Log log = open("log", small(store).onCorruption(OnCorruption.SALVAGE))) {
+            assertEquals(Map.of("mail", 7L), log.positions().all());
         }
     }
 

@@ -60,8 +60,11 @@ class ArchiveRestoreTest {
             log.deleteRecordsBefore(7);
             log.positions().commit("mail", 123);
         }
-        store.use((operation, key, request) ->
-                (operation.equals("read") ? DOWN : MemoryObjectStore.HEALTHY).send(operation, key, request));
+        final List<String> old = dataKeys(store);
+        store.use((operation, key, request) -> (operation.equals("read") && old.contains(key)
+                        ? DOWN
+                        : MemoryObjectStore.HEALTHY)
+                .send(operation, key, request));
         final RemoteSummary restored = remote.restore(directory.resolve("new"));
         assertEquals(List.of(7L, 500L), List.of(restored.startOffset(), restored.endOffset()));
         try (Log log = open("new", LogConfig.builder().remote(store))) {
@@ -191,6 +194,28 @@ class ArchiveRestoreTest {
 
     private LogConfig.Builder compacted() {
         return small(store).cleanupPolicy(CleanupPolicy.COMPACT).tombstoneRetention(Duration.ZERO);
+    }
+
+    @Test
+    void shouldFenceNoLogWithADamagedCompactedArchiveAndSalvageTheOtherBlocks() throws Exception {
+        try (Log log = open("log", LogConfig.builder().remote(store).cleanupPolicy(CleanupPolicy.COMPACT))) {
+            for (int i = 0; i < 500; i++) {
+                log.append(value(i), value(i));
+            }
+            log.upload(WAIT);
+            store.objects().get(dataKeys(store).get(0))[100_000] ^= 1;
+            assertFails(CorruptLogException.class, "--salvage", () -> remote.restore(directory.resolve("new")));
+            assertEquals(500, log.upload(WAIT));
+        }
+        final SalvageReport.LostRange lost = remote.verify().lostRanges().get(0);
+        assertTrue(lost.fromOffset() > 100 && lost.nextValidOffset() < 300, lost::toString);
+        remote.onCorruption(OnCorruption.SALVAGE).copyTo(directory.resolve("new"), Instant.MAX);
+        assertEquals(List.of(lost), Log.verify(directory.resolve("new")).lostRanges());
+        try (Log copy = Log.open(directory.resolve("new"))) {
+            assertEquals(
+                    500 - lost.nextValidOffset() + lost.fromOffset(),
+                    tableOf(copy).size());
+        }
     }
 
     @Test

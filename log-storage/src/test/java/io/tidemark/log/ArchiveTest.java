@@ -278,6 +278,9 @@ class ArchiveTest {
         final MemoryObjectStore other = new MemoryObjectStore();
         assertFails(IllegalArgumentException.class, "copy the archive", () -> open(tiered(other)));
         other.objects().putAll(store.objects());
+        other.objects().remove(dataKeys(store).get(0));
+        assertFails(CorruptLogException.class, "is missing", () -> open(tiered(other)));
+        other.objects().putAll(store.objects());
         store.use(DOWN);
         try (Log log = open(tiered(other))) {
             spill(log, 20);
@@ -313,6 +316,7 @@ class ArchiveTest {
         assertFails(
                 invalid, "tidemark-remote-s3", () -> open(LogConfig.builder().remote("s3://bucket/a")));
         assertFails(invalid, "outside", () -> open(LogConfig.builder().remote(directory + "/log/archive")));
+        assertFails(invalid, "no object store", () -> open(LogConfig.builder().remote("mine:orders")));
         assertFails(invalid, "wholly local", () -> open(tiered(store).cleanupPolicy(CleanupPolicy.COMPACT)));
         try (Log log = open(LogConfig.builder())) {
             assertFails(IllegalStateException.class, "no archive", log::remoteStatus);

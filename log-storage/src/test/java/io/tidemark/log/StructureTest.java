@@ -100,6 +100,8 @@ class StructureTest {
             Map.entry("CleanerProgress.raiseRemovedBelow", "Log"),
             Map.entry("RemoteRange.attach", "LogArchive"),
             Map.entry("RemoteRange.confirm", "UploadRounds"),
+            Map.entry("RemoteRange.checked", "UploadRounds"),
+            Map.entry("RemoteRange.skipCheck", "LogArchive"),
             Map.entry("RemoteRange.fence", "LogArchive"),
             Map.entry("RemoteRange.deleteBelow", "LogRetention"),
             Map.entry("RemoteRange.limitTruncation", "UploadRounds UploadSource"),

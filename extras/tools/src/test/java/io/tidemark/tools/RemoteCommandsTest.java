@@ -105,6 +105,9 @@ final class RemoteCommandsTest {
         assertContains(
                 run(1, "remote verify URI --json").out(),
                 "\"lostRanges\":[{\"fromOffset\":0,\"nextValidOffset\":50}],\"lostOffsets\":50}");
+
+        assertContains(run(0, "remote restore URI DIR --salvage").out(), "endOffset=100", "no log was fenced");
+        assertEquals(50, Log.verify(target()).lostOffsets());
     }
 
     @Test

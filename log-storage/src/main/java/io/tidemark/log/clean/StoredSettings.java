@@ -11,7 +11,6 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.LoggerNames;
-import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.remote.RemoteFile;
@@ -46,6 +45,12 @@ public final class StoredSettings {
             .retentionAge(LogConfig.FOREVER)
             .tombstoneRetention(LogConfig.FOREVER)
             .build());
+
+    /** Connects a log to its archive, given the location that its settings had before. */
+    @FunctionalInterface
+    public interface Connection {
+        void run(@Nullable String storedLocation) throws IOException;
+    }
 
     private final LogReader reader;
     private final LogContext context;
@@ -82,7 +87,7 @@ public final class StoredSettings {
      * @param archive what the log knows about its archive, if it has one
      * @param connect runs when the settings apply; if it throws, they are not stored
      */
-    public void open(boolean mayDefer, @Nullable RemoteFile archive, ReserveFiles.Change connect) throws IOException {
+    public void open(boolean mayDefer, @Nullable RemoteFile archive, Connection connect) throws IOException {
         synchronized (status.flushLock()) {
             final LogConfig given = settings.config();
             generation = flushPoint.bounds().get(Bound.SETTINGS_GENERATION);
@@ -95,7 +100,7 @@ public final class StoredSettings {
                 requireLocalIfCompacted(archive, base, next);
             }
             apply(given, next);
-            connect.run();
+            connect.run(stored == null ? null : stored.get(SettingsFile.REMOTE));
             if (!next.containsKey(SettingsFile.POLICY)) {
                 warn(
                         "the cleanup policy of the log is unknown, so nothing is deleted or compacted",
@@ -313,7 +318,8 @@ public final class StoredSettings {
     private void reportChanges(Map<String, String> before, Map<String, String> next) {
         final List<String> changes = next.keySet().stream()
                 .filter(name -> !Objects.equals(next.get(name), before.get(name)))
-                .map(name -> name + "=" + next.get(name) + " (was " + before.getOrDefault(name, "unknown") + ")")
+                .map(name -> name + "=" + next.get(name) + " (was "
+                        + before.getOrDefault(name, name.equals(SettingsFile.POLICY) ? "unknown" : "not set") + ")")
                 .toList();
         if (!changes.isEmpty()) {
             warn("the stored settings of the log change", ", " + String.join(", ", changes));

@@ -15,6 +15,8 @@ import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.state.RemoteRange;
+import io.tidemark.log.upload.Audit;
 import io.tidemark.log.upload.Claim;
 import io.tidemark.log.upload.LocalState;
 import io.tidemark.log.upload.Manifest;
@@ -84,14 +86,16 @@ public final class LogArchive {
     /**
      * Attaches the log. A location that it has not used before is checked and claimed at once, so that a wrong one is
      * an error and is not stored. The caller holds the flush lock.
+     *
+     * @param wasUsed whether the stored settings have the location, which must then have the archive
      */
-    public void attach(@Nullable RemoteFile known) throws IOException {
+    public void attach(@Nullable RemoteFile known, boolean wasUsed) throws IOException {
         if (known != null) {
             segments.remote().attach(known, access.reader(), segments.view().endOffset());
         }
         if (known == null || !known.location().equals(location)) {
             flusher.flush();
-            final Manifest.Stored claimed = claimNewLocation(known);
+            final Manifest.Stored claimed = claimNewLocation(known, wasUsed);
             final RemoteFile file =
                     new RemoteFile(location, known == null ? 0 : known.deletedBelow(), claimed.manifest());
             file.write(context.files().fileSystem(), context.files().directory());
@@ -100,7 +104,7 @@ public final class LogArchive {
         }
     }
 
-    private Manifest.Stored claimNewLocation(@Nullable RemoteFile known) {
+    private Manifest.Stored claimNewLocation(@Nullable RemoteFile known, boolean wasUsed) {
         try {
             final Manifest.Stored found = Manifest.read(claim.store());
             if (found != null && !claim.isOwn(found.manifest(), known == null ? null : known.manifest())) {
@@ -114,7 +118,16 @@ public final class LogArchive {
                     && segments.startOffset() < segments.view().startOffset()) {
                 throw new IllegalArgumentException(
                         "the log has records that only its archive has: location=" + known.location() + ", newLocation="
-                                + location + "; copy the archive to the new location first");
+                                + location
+                                + "; copy the archive to the new location first, or give those"
+                                + " records up with deleteRecordsBefore");
+            }
+            if (found == null && wasUsed) {
+                throw Claim.missing(claim.store());
+            }
+            if (found != null && !wasUsed) {
+                // The application may be about to delete the archive that this one was copied from.
+                Audit.requireAll(claim.store(), found.manifest());
             }
             access.probe(claim.run());
             return found == null
@@ -125,7 +138,10 @@ public final class LogArchive {
                             source.state(),
                             source);
         } catch (final IOException e) {
-            throw RemoteAccess.failed("the store must be reachable when a log first uses it", claim.store(), e);
+            throw RemoteAccess.failed(
+                    "the log needs its store to open at a new location, or without its file " + LogFile.REMOTE.text(),
+                    claim.store(),
+                    e);
         }
     }
 
@@ -157,6 +173,8 @@ public final class LogArchive {
                     e instanceof StorageException known
                             ? known
                             : RemoteAccess.failed("upload failed", claim.store(), e));
+            // Uploaded records may still make room for new ones during an outage.
+            segments.remote().skipCheck();
             retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
             return TimeUnit.MILLISECONDS.toNanos(retryMs);
         }
@@ -175,7 +193,9 @@ public final class LogArchive {
         if (context.reserve().isLow()) {
             access.clearCache();
         }
-        if (segments.view().active().baseOffset() > segments.remote().safeBelow() && progress.isActive()) {
+        final RemoteRange remote = segments.remote();
+        if ((segments.view().active().baseOffset() > remote.safeBelow() || remote.isCheckDue())
+                && progress.isActive()) {
             wake();
         }
     }

@@ -8,6 +8,7 @@ import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.state.RemoteRange;
 import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.upload.Claim;
 import io.tidemark.log.upload.EntryTree;
@@ -16,6 +17,7 @@ import io.tidemark.log.upload.Manifest;
 import io.tidemark.log.upload.Uploader;
 import io.tidemark.log.write.LogFlusher;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,9 @@ final class UploadRounds {
     private static final long CHECK_MS_MIN = 1_000;
 
     private static final long MAINTENANCE_RETRY_MS = 30_000;
+
+    /** An upload waits for these. */
+    private static final int CHECKS_MAX = 32;
 
     private final LogStatus status;
     private final LogSegments segments;
@@ -85,11 +90,12 @@ final class UploadRounds {
             maintainAtMs = Long.MIN_VALUE;
         }
         if (target == NO_ROUND
-                && (progress.isRequested()
-                        || progress.isRetrying()
-                        || hasRolled(writer.manifest())
-                        || clock.nowMs() - roundMs >= intervalMs)) {
+                && (progress.isRequested() || progress.isRetrying() || clock.nowMs() - roundMs >= intervalMs)) {
             beginRound();
+        } else if (target == NO_ROUND && hasRolled(writer.manifest())) {
+            // The background flush has often done this, which saves an fsync.
+            flusher.flush(segments.view().active().baseOffset());
+            target = flushPoint.flushedOffset();
         }
         try {
             if (target != NO_ROUND) {
@@ -102,8 +108,13 @@ final class UploadRounds {
             target = NO_ROUND;
             progress.served(ticket, roundMs);
         }
+        checkBeforeDeletion(writer);
         progress.succeeded();
-        return maintain(writer) || target != NO_ROUND || progress.isRequested() || hasRolled(writer.manifest())
+        return maintain(writer)
+                        || target != NO_ROUND
+                        || progress.isRequested()
+                        || segments.remote().isCheckDue()
+                        || hasRolled(writer.manifest())
                 ? 0
                 : Math.max(0, intervalMs - (clock.nowMs() - roundMs));
     }
@@ -151,16 +162,49 @@ final class UploadRounds {
         if (clock.nowMs() < maintainAtMs || progress.isClosing()) {
             return false;
         }
+        final long compactions = segments.view().compactions();
         try {
             final boolean hasWorked = writer.maintain(source.state());
             segments.remote().confirm(writer.manifest());
-            progress.maintained(null);
+            if (!segments.remote().isCheckBlocked()) {
+                progress.maintained(null);
+            }
             return hasWorked;
         } catch (final IOException | CorruptLogException | OffsetOutOfRangeException e) {
             maintainAtMs = clock.nowMs() + MAINTENANCE_RETRY_MS;
-            progress.maintained(
-                    RemoteAccess.failed("the cleanup of the archive failed, and is repeated", claim.store(), e));
+            // A compaction may change the records that are being copied.
+            if (segments.view().compactions() == compactions) {
+                progress.maintained(
+                        RemoteAccess.failed("the cleanup of the archive failed, and is repeated", claim.store(), e));
+            }
             return false;
+        }
+    }
+
+    /** Checks objects whose records retention wants to delete. A missing one is looked for again at every step. */
+    private void checkBeforeDeletion(Uploader writer) throws IOException {
+        final RemoteRange remote = segments.remote();
+        for (int i = 0; i < CHECKS_MAX && (remote.isCheckDue() || remote.isCheckBlocked()); i++) {
+            final LocalState state = source.state();
+            final long from = Math.max(remote.checkedBelow(), state.startOffset());
+            try {
+                final long next = writer.ensureStored(
+                        from,
+                        state,
+                        entry -> progress.log(
+                                Level.WARNING,
+                                "an object of the archive was missing or corrupt, and was uploaded again: key="
+                                        + entry.key()));
+                remote.checked(Math.max(from, next), false);
+            } catch (final CorruptLogException e) {
+                remote.checked(from, true);
+                progress.maintained(new CorruptLogException(
+                        "the records from offset " + from
+                                + " stay on the disk until the archive is repaired, or you delete" + " them: "
+                                + e.getMessage(),
+                        e));
+                return;
+            }
         }
     }
 }

@@ -67,7 +67,8 @@ public final class ArchiveFill implements AutoCloseable {
     private RemoteStoreException unreachable(RemoteFile known, IOException cause) {
         return new RemoteStoreException(
                 "the log is corrupt, and its archive, which may have the records, cannot be read: location="
-                        + known.location() + ", cause=" + cause.getMessage() + "; try again, or to give the records up,"
+                        + known.location() + ", cause=" + cause.getMessage()
+                        + "; try again, or to give the corrupt records up,"
                         + " delete " + LogFile.REMOTE.in(logDir.directory()),
                 cause);
     }

@@ -50,7 +50,7 @@ final class ArchiveReads {
         return new OffsetOutOfRangeException(
                 context.partition().toString(),
                 offset,
-                Math.max(startOffsetMin, segments.startOffset()),
+                Math.max(Math.min(startOffsetMin, segments.view().startOffset()), segments.startOffset()),
                 segments.view().endOffset());
     }
 

@@ -86,9 +86,17 @@ final class Blocks {
 
     /** Returns a verified block, for the caller to release. */
     MappedFile open(Entry entry, BlockIndex index, int number) throws IOException {
-        if (index.length(number) > HEAP_BYTES_MAX) {
-            return openLarge(entry, index, number);
+        try {
+            return index.length(number) > HEAP_BYTES_MAX
+                    ? openLarge(entry, index, number)
+                    : openSmall(entry, index, number);
+        } catch (final DamagedObjectException e) {
+            final long fromOffset = number == 0 ? entry.baseOffset() : index.endOffset(number - 1);
+            throw new DamagedObjectException("missing or corrupt", store, entry, fromOffset, index.endOffset(number));
         }
+    }
+
+    private MappedFile openSmall(Entry entry, BlockIndex index, int number) throws IOException {
         Block block = last;
         if (block == null || block.number != number || !block.entry.equals(entry)) {
             block = new Block(

@@ -10,6 +10,7 @@ import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.segment.SliceLease;
 import io.tidemark.log.upload.BlockIndex;
+import io.tidemark.log.upload.Claim;
 import io.tidemark.log.upload.DamagedObjectException;
 import io.tidemark.log.upload.Entry;
 import io.tidemark.log.upload.EntryTree;
@@ -61,7 +62,7 @@ public final class RemoteReader {
                 } catch (final CorruptLogException e) {
                     final Manifest.Stored current = Manifest.read(store);
                     if (current == null) {
-                        throw new IOException("the archive has no manifest", e);
+                        throw Claim.missing(store);
                     }
                     if (current.manifest().sequence() <= manifest.sequence()
                             || !mayExplain(manifest, current.manifest())) {

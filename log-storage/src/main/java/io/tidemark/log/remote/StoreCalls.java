@@ -6,6 +6,7 @@ import io.tidemark.log.thread.Runner;
 import io.tidemark.log.thread.Workers;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Objects;
@@ -227,9 +228,11 @@ public final class StoreCalls implements AutoCloseable {
             if (error instanceof StorageException || error instanceof OffsetOutOfRangeException) {
                 throw (RuntimeException) error;
             }
-            throw new IOException(
-                    error instanceof IOException ? Objects.toString(error.getMessage(), "" + error) : "" + error,
-                    error);
+            // The message of a file system's exception is often only the path.
+            final boolean isClear = error instanceof IOException
+                    && !(error instanceof FileSystemException)
+                    && error.getMessage() != null;
+            throw new IOException(isClear ? Objects.requireNonNull(error).getMessage() : String.valueOf(error), error);
         }
     }
 }

@@ -23,6 +23,9 @@ public final class RemoteRange {
 
     private volatile long safeBelow = Long.MAX_VALUE;
     private volatile long truncationFloor;
+    private volatile long wantedBelow;
+    private volatile long checkedBelow;
+    private volatile boolean isCheckBlocked;
 
     /** Whether the file is behind {@link #attached}. Guarded by the flush lock. */
     private boolean isUnwritten;
@@ -72,6 +75,48 @@ public final class RemoteRange {
     /** Returns the offset from which retention and compaction must leave the records alone. */
     public long safeBelow() {
         return safeBelow;
+    }
+
+    /**
+     * Returns how far retention may delete now, if it wants to go up to an offset. Before records leave the disk, the
+     * uploader checks that their objects are still there.
+     */
+    public long deletableBelow(long wantedOffset) {
+        if (!LogSettings.isTiered(settings.config()) || wantedOffset <= checkedBelow) {
+            return wantedOffset;
+        }
+        if (wantedOffset > wantedBelow) {
+            wantedBelow = wantedOffset;
+            status.changed().set();
+        }
+        return checkedBelow;
+    }
+
+    public boolean isCheckDue() {
+        return checkedBelow < wantedBelow && !isCheckBlocked;
+    }
+
+    public long checkedBelow() {
+        return checkedBelow;
+    }
+
+    /** Records that the archive has its objects up to an offset, or lacks the one there. For the uploader only. */
+    public void checked(long offset, boolean isMissing) {
+        checkedBelow = Math.max(checkedBelow, Math.min(offset, wantedBelow));
+        isCheckBlocked = isMissing;
+        status.changed().set();
+    }
+
+    /** Relies on the earlier confirmation, because the store cannot be asked. For the uploader only. */
+    public void skipCheck() {
+        if (isCheckDue()) {
+            checked(wantedBelow, false);
+        }
+    }
+
+    /** Whether the archive lacks records that retention wants to delete from the disk. */
+    public boolean isCheckBlocked() {
+        return isCheckBlocked;
     }
 
     /** Records a manifest that this run has written. The log needs no disk space to free some by it. */

@@ -25,14 +25,15 @@ public final class ArchiveOpening {
             throws IOException {
         final SegmentDirectory files = log.owners().context().files();
         final RemoteFile known = RemoteFile.read(files.fileSystem(), files.directory());
-        log.storedSettings().open(mayDefer, known, () -> {
+        log.storedSettings().open(mayDefer, known, storedLocation -> {
             final RemoteConfig remote = log.config().remote();
             if (remote.isEnabled()) {
                 requireOutside(remote.location(), files.directory().resolveSibling(""));
                 // The archive names the topic id.
                 log.owners().flushPoint().directorySync().sync();
                 final Path positions = DirectoryLayout.positionsOf(log.partition(), files.directory());
-                log.adopt(new LogArchive(log, topicId, positions, scheduler)).attach(known);
+                log.adopt(new LogArchive(log, topicId, positions, scheduler))
+                        .attach(known, remote.location().equals(storedLocation));
             } else if (files.fileSystem().exists(LogFile.REMOTE.in(files.directory()))) {
                 throw new CorruptLogException("the location of the log's archive is unknown, because two files are"
                         + " corrupt: file=" + LogFile.REMOTE.in(files.directory())
@@ -58,7 +59,7 @@ public final class ArchiveOpening {
     /** An archive in the data directory would be lost with it. */
     public static void requireOutside(String location, Path dataDirectory) {
         final Path data = dataDirectory.toAbsolutePath().normalize();
-        if (StoreLocation.isDirectory(location) && Path.of(location).startsWith(data)) {
+        if (StoreLocation.isInside(location, data)) {
             throw new IllegalArgumentException("the archive must be outside the data directory: location=" + location
                     + ", directory=" + data + "; choose a directory on another disk");
         }

@@ -166,13 +166,16 @@ final class ClosedLog {
         }
         final RemoteFile file = repair == Repair.HARMLESS ? null : RemoteFile.read(fileSystem, logDir.directory());
         try (ArchiveFill archive = new ArchiveFill(logDir, file, remote)) {
-            final long start = file == null || file.manifest().compacts() ? Long.MAX_VALUE : file.startOffset();
-            return salvageWith(archive, start, repair, findings, cleanup);
+            return salvageWith(archive, file, repair, findings, cleanup);
         }
     }
 
     private boolean salvageWith(
-            ArchiveFill archive, long remoteStart, Repair repair, Findings findings, DeferredFileCleanup cleanup)
+            ArchiveFill archive,
+            @Nullable RemoteFile remote,
+            Repair repair,
+            Findings findings,
+            DeferredFileCleanup cleanup)
             throws IOException {
         final long harms = findings.harms();
         final Path directory = logDir.directory();
@@ -202,17 +205,22 @@ final class ClosedLog {
             segments.repair(repair == Repair.ALL);
             MissingMarker.remove(fileSystem, directory);
         }
-        return (repair != Repair.HARMLESS
-                        && salvagePositions(repair, findings, Math.min(remoteStart, evidence.logStart())))
+        return (repair != Repair.HARMLESS && salvagePositions(repair, findings, evidence.logStart(), remote))
                 || isRepaired;
     }
 
-    /** A position that cannot be verified goes back to the log start, so that its reader misses nothing. */
-    private boolean salvagePositions(Repair repair, Findings findings, long logStart) throws IOException {
+    /** A position that cannot be verified goes back to its last upload or the log start, so no record is missed. */
+    private boolean salvagePositions(Repair repair, Findings findings, long localStart, @Nullable RemoteFile remote)
+            throws IOException {
         final PositionsFile file = positionsFile();
         if (file == null) {
             return false;
         }
+        final long logStart = remote == null || remote.manifest().compacts()
+                ? localStart
+                : Math.min(localStart, remote.startOffset());
+        final Map<String, Long> uploaded =
+                remote == null ? Map.of() : remote.manifest().positions();
         Map<String, Long> positions;
         boolean isVerified = true;
         try {
@@ -225,9 +233,10 @@ final class ClosedLog {
                 isVerified = false;
                 positions = new TreeMap<>();
                 for (final String name : file.readNames()) {
-                    positions.put(name, logStart);
+                    positions.put(name, uploaded.getOrDefault(name, logStart));
                 }
             }
+            uploaded.forEach(positions::putIfAbsent);
             findings.problem(file.problem() + "; after salvage the positions are " + positions
                     + ", and other readers start again at the log start");
         }
@@ -236,6 +245,8 @@ final class ClosedLog {
         }
         if (!isVerified) {
             file.replace(positions, findings.originalOf(fileSystem, file.path()));
+        } else if (!uploaded.isEmpty()) {
+            file.write(positions);
         }
         bounds.lower(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
         return true;

@@ -57,6 +57,7 @@ public final class StoreRetention {
     private final LongArrayList truncations = new LongArrayList();
     private final List<LogFacts> facts = new ArrayList<>();
     private final List<RetentionDecision> decisions = new ArrayList<>();
+    private final List<RetentionDecision> checkedDecisions = new ArrayList<>();
 
     public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, SizeLimit sizeLimit, long nowMs) {
         this.sizeLimit = sizeLimit;
@@ -83,7 +84,7 @@ public final class StoreRetention {
         try {
             decide(open, nowMs);
             final boolean isLimited = bytesMax != LogConfig.UNLIMITED;
-            final int acted = act(isLimited ? capped(isCompacted, nowMs) : decisions, nowMs);
+            final int acted = act(checked(isLimited ? capped(isCompacted, nowMs) : decisions), nowMs);
             // Growth is measured as a change of size, in which a deletion hides the appends that follow it.
             isOutgrown = isLimited && acted > 0;
             return work + acted;
@@ -177,6 +178,30 @@ public final class StoreRetention {
             facts.add(log.retention().facts(nowMs));
             decisions.add(RetentionPolicy.decide(facts.get(facts.size() - 1), log.retentionRules(), nowMs));
         }
+    }
+
+    /** Keeps the segments of a log with an archive until their objects have been checked. */
+    private List<RetentionDecision> checked(List<RetentionDecision> wanted) {
+        final List<RetentionDecision> allowed = checkedDecisions;
+        allowed.clear();
+        for (int i = 0; i < wanted.size(); i++) {
+            allowed.add(wanted.get(i));
+        }
+        for (int i = 0; i < logs.size(); i++) {
+            int dropped = wanted.get(i).dropped();
+            final long limit = dropped == 0
+                    ? Long.MAX_VALUE
+                    : logs.get(i).owners().segments().remote().deletableBelow(newStart(i, wanted));
+            while (dropped > 0
+                    && facts.get(i).baseOffset(dropped)
+                            > Math.max(limit, facts.get(i).startOffset())) {
+                dropped--;
+            }
+            if (dropped < wanted.get(i).dropped()) {
+                allowed.set(i, new RetentionDecision(dropped, wanted.get(i).rollsActive()));
+            }
+        }
+        return allowed;
     }
 
     private int act(List<RetentionDecision> capped, long nowMs) throws IOException {

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param run differs for each open of a log
  */
 public record Claim(ObjectStore store, String logId, String run) {
+    static final String LOCAL_FILE = "the file " + LogFile.REMOTE.text() + " beside the log's segments";
+
     private static final int ATTEMPTS_MAX = 20;
 
     @FunctionalInterface
@@ -120,8 +122,7 @@ public record Claim(ObjectStore store, String logId, String run) {
             return "another log has taken over the archive, probably by a restore";
         }
         if (known != null && found.sequence() < known.sequence()) {
-            return "the archive is an older copy (if that is intended, delete the log's file " + LogFile.REMOTE.text()
-                    + ")";
+            throw rolledBack(store);
         }
         if (found.endOffset() > inheritedEnd) {
             return "the archive has records up to offset " + found.endOffset() + " but the log only up to "
@@ -152,15 +153,30 @@ public record Claim(ObjectStore store, String logId, String run) {
     }
 
     static WriterFencedException fenced(ObjectStore store, String problem) {
+        return stopped(
+                store,
+                problem,
+                "stop appending here and use the log that has the archive, or get it with"
+                        + " Log.restore or 'tidemark remote"
+                        + " restore'; to keep this log instead, open it with a new location");
+    }
+
+    static WriterFencedException rolledBack(ObjectStore store) {
+        return stopped(
+                store,
+                "the archive was replaced by an older copy",
+                "put the current archive back; to continue with the older one, close the log and delete " + LOCAL_FILE);
+    }
+
+    private static WriterFencedException stopped(ObjectStore store, String problem, String advice) {
         return new WriterFencedException("the log may not write to its archive: " + problem + ": location="
-                + store.location() + "; nothing is uploaded, and retention deletes nothing: stop appending to this"
-                + " copy, and get the current one with Log.restore or 'tidemark remote restore'");
+                + store.location() + "; nothing is uploaded, and retention deletes nothing: " + advice);
     }
 
     /** Not final: the disk of the store may be unmounted, or the manifest may be put back. */
-    static IOException missing(ObjectStore store) {
-        return new FileNotFoundException("the archive has no manifest: location=" + store.location() + ", key="
-                + Manifest.KEY + "; check that the store is mounted, or copy the log's file " + LogFile.REMOTE.text()
-                + " there");
+    public static IOException missing(ObjectStore store) {
+        return new FileNotFoundException("the archive has no manifest: location=" + store.location()
+                + "; check that the store is mounted; if only the key " + Manifest.KEY + " is lost, replace it with "
+                + LOCAL_FILE + "; if the whole archive is lost, open the log with a new location");
     }
 }

@@ -9,15 +9,21 @@ public final class DamagedObjectException extends CorruptLogException {
 
     private final long nextOffset;
 
-    /** {@code how} is "missing" or "corrupt". */
+    /** {@code how} says whether it is missing or corrupt. */
     public DamagedObjectException(String how, ObjectStore store, Entry entry) {
-        super("an object of the archive is " + how + ": location=" + store.location() + ", key=" + entry.key()
-                + ", fromOffset=" + entry.baseOffset() + ", nextOffset=" + entry.endOffset()
-                + "; put it back from a backup of the store, or continue at the next offset");
-        nextOffset = entry.endOffset();
+        this(how, store, entry, entry.baseOffset(), entry.endOffset());
     }
 
-    /** Returns the offset after the object. */
+    /** For damage that concerns only some offsets of the object. */
+    public DamagedObjectException(String how, ObjectStore store, Entry entry, long fromOffset, long nextOffset) {
+        super("an object of the archive is " + how + ": location=" + store.location() + ", key=" + entry.key()
+                + ", fromOffset=" + fromOffset + ", nextOffset=" + nextOffset
+                + "; put it back, read on from the next offset, or copy the intact records with"
+                + " 'tidemark remote restore --salvage' or RemoteLog.onCorruption");
+        this.nextOffset = nextOffset;
+    }
+
+    /** Returns the offset after the damage. */
     public long nextOffset() {
         return nextOffset;
     }

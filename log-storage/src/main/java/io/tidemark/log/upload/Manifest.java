@@ -6,7 +6,6 @@ import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.ObjectStore;
-import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -114,8 +113,8 @@ public record Manifest(
         final String text = SmallFile.unsealed(new String(found.bytes(), StandardCharsets.UTF_8), source);
         final Manifest manifest = text == null ? null : parse(text);
         if (manifest == null) {
-            throw new CorruptLogException("the manifest of the archive is corrupt: " + source + "; copy the log's file "
-                    + LogFile.REMOTE.text() + " over it");
+            throw new CorruptLogException(
+                    "the manifest of the archive is corrupt: " + source + "; replace it with " + Claim.LOCAL_FILE);
         }
         return new Stored(manifest, found.version());
     }

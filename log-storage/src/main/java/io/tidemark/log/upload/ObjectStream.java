@@ -60,10 +60,7 @@ final class ObjectStream extends InputStream {
     /** Uploads the first batches of a range. Returns null if the limit lies within the first one. */
     static @Nullable Uploaded upload(
             ObjectStore store, Supplier<BatchInput> log, Range range, String name, long storedAtMs) throws IOException {
-        final ObjectStream measured = new ObjectStream(log.get(), range, null);
-        try (measured) {
-            measured.transferTo(OutputStream.nullOutputStream());
-        }
+        final ObjectStream measured = measure(log, range);
         if (measured.nextOffset == range.from) {
             return null;
         }
@@ -80,6 +77,24 @@ final class ObjectStream extends InputStream {
                 name);
         store.put(entry.key(), entry.objectBytes(), () -> new ObjectStream(log.get(), range, index));
         return new Uploaded(entry, measured.last);
+    }
+
+    /** Writes an object again, unless the log now has other batches for it. */
+    static boolean uploadAgain(ObjectStore store, Supplier<BatchInput> log, Entry entry) throws IOException {
+        final Range range = new Range(entry.baseOffset(), entry.endOffset(), Long.MAX_VALUE, true);
+        final byte[] index = measure(log, range).index.build();
+        if (index.length != entry.indexBytes() || Entry.crcOf(index, 0, index.length) != entry.indexCrc()) {
+            return false;
+        }
+        store.put(entry.key(), entry.objectBytes(), () -> new ObjectStream(log.get(), range, index));
+        return true;
+    }
+
+    private static ObjectStream measure(Supplier<BatchInput> log, Range range) throws IOException {
+        try (ObjectStream measured = new ObjectStream(log.get(), range, null)) {
+            measured.transferTo(OutputStream.nullOutputStream());
+            return measured;
+        }
     }
 
     @Override

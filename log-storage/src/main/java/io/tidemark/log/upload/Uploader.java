@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,10 @@ public final class Uploader {
     private Manifest manifest;
     private String version;
     private @Nullable Manifest unsettled;
+
+    /** A write that {@link #unsettled} has replaced, and that may still arrive. */
+    private @Nullable Manifest withdrawn;
+
     private @Nullable Rewrite rewrite;
     private long objectsNamed;
     private long sweptMs;
@@ -138,6 +143,9 @@ public final class Uploader {
                 && local.settings().equals(manifest.settings())) {
             return false;
         }
+        if (!Audit.hasNew(store, kept.entries(), manifest.contents().entries())) {
+            throw new IOException("an object that was just written is not in the store");
+        }
         unsettled = new Manifest(
                 manifest.sequence() + 1,
                 manifest.writer(),
@@ -145,35 +153,79 @@ public final class Uploader {
                 kept,
                 local.settings(),
                 positions);
-        settle();
+        if (!tryWrite(unsettled)) {
+            settle();
+        }
         return true;
     }
 
-    /** Repeats the same write until the store has it. A request that arrives late then fails its condition. */
+    private boolean tryWrite(Manifest next) throws IOException {
+        final String written = next.replace(store, version);
+        if (written != null) {
+            adopt(next, written);
+        }
+        return written != null;
+    }
+
+    private void adopt(Manifest next, String nextVersion) {
+        if (next.startOffset() > manifest.startOffset()) {
+            sweep.request(Long.MAX_VALUE);
+        }
+        manifest = next;
+        version = nextVersion;
+        unsettled = null;
+        withdrawn = null;
+    }
+
+    /** Repeats a write until the store has it. A request that arrives late then fails its condition. */
     private void settle() throws IOException {
-        final Manifest next = unsettled;
-        for (int attempt = 0; next != null && unsettled != null; attempt++) {
+        for (int attempt = 0; unsettled != null; attempt++) {
             if (attempt == ATTEMPTS_MAX) {
                 throw new IOException("the store rejects a conditional write whose condition holds");
             }
-            String written = next.replace(store, version);
-            if (written == null) {
-                final Manifest.Stored found = Manifest.read(store);
-                if (found != null && found.manifest().equals(next)) {
-                    written = found.version();
-                } else {
-                    requireCurrent(found);
-                }
+            final Manifest.Stored found = Manifest.read(store);
+            if (found != null
+                    && (found.manifest().equals(unsettled) || found.manifest().equals(withdrawn))) {
+                adopt(found.manifest(), found.version());
+                return;
             }
-            if (written != null) {
-                if (next.startOffset() > manifest.startOffset()) {
-                    sweep.request(Long.MAX_VALUE);
-                }
-                manifest = next;
-                version = written;
-                unsettled = null;
+            requireCurrent(found);
+            if (!Audit.hasNew(
+                    store, unsettled.contents().entries(), manifest.contents().entries())) {
+                // The objects went elsewhere, such as below a mount point. A write that changes nothing takes its turn.
+                withdrawn = unsettled;
+                unsettled = new Manifest(
+                        unsettled.sequence(),
+                        manifest.writer(),
+                        unsettled.clock(),
+                        manifest.contents(),
+                        manifest.settings(),
+                        manifest.positions());
+                abandonRewrite();
             }
+            tryWrite(unsettled);
         }
+    }
+
+    /**
+     * Checks the object that holds an offset before its records leave the disk, and uploads it again if it is gone.
+     * Returns the offset after it.
+     *
+     * @throws CorruptLogException if the log cannot replace it
+     */
+    public long ensureStored(long offset, LocalState local, Consumer<Entry> onReplaced) throws IOException {
+        final Entry entry = tree.find(manifest.contents().entries(), offset);
+        if (entry == null || offset < manifest.startOffset()) {
+            return entry == null ? manifest.endOffset() : manifest.startOffset();
+        }
+        if (!Audit.has(store, entry)) {
+            check();
+            if (entry.baseOffset() < local.startOffset() || !ObjectStream.uploadAgain(store, log, entry)) {
+                throw new DamagedObjectException("missing or corrupt", store, entry);
+            }
+            onReplaced.accept(entry);
+        }
+        return entry.endOffset();
     }
 
     private void requireCurrent(Manifest.@Nullable Stored found) throws IOException {
@@ -181,12 +233,11 @@ public final class Uploader {
             throw Claim.missing(store);
         }
         if (!found.manifest().equals(manifest)) {
-            throw Claim.fenced(
-                    store,
-                    found.manifest().writer().equals(manifest.writer())
-                                    || found.manifest().sequence() < manifest.sequence()
-                            ? "the archive was replaced by another copy"
-                            : "another process has taken over the archive");
+            final boolean isReplaced = found.manifest().writer().equals(manifest.writer())
+                    || found.manifest().sequence() < manifest.sequence();
+            throw isReplaced
+                    ? Claim.rolledBack(store)
+                    : Claim.fenced(store, "another process has taken over the archive");
         }
         version = found.version();
     }

@@ -2,6 +2,7 @@ package io.tidemark.tools.remote;
 
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.OnCorruption;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.RemoteSummary;
 import io.tidemark.log.TopicPartition;
@@ -30,8 +31,8 @@ import picocli.CommandLine.TypeConversionException;
             "Restores a log from its archive.",
             "Brings back the records, settings and reader positions. The new log takes the archive over, and the "
                     + "previous writer is fenced: it can no longer upload. Only a compacted log is downloaded.",
-            "With --copy, --until-offset or --until-time, it downloads a separate log without an archive instead, "
-                    + "and fences no log. A copy ends with a whole batch, so it may end earlier than requested.",
+            "With --copy, --until-offset, --until-time or --salvage, it downloads a separate log without an archive "
+                    + "instead, and fences no log. A copy ends with a whole batch, so it may end earlier than requested.",
             "If it is interrupted, run it again."
         })
 final class RemoteRestoreCommand extends ArchiveCommand {
@@ -44,6 +45,11 @@ final class RemoteRestoreCommand extends ArchiveCommand {
 
     @Option(names = "--copy", description = "Copy all records.")
     private boolean copy;
+
+    @Option(
+            names = "--salvage",
+            description = "Make a copy even if objects are missing or corrupt. Their offsets are marked as lost.")
+    private boolean salvage;
 
     @Option(names = "--until-offset", paramLabel = "N", description = "Copy the records below this offset.")
     private @Nullable Long untilOffset;
@@ -77,7 +83,7 @@ final class RemoteRestoreCommand extends ArchiveCommand {
     }
 
     private boolean isCopy() {
-        return copy || isPartial();
+        return copy || salvage || isPartial();
     }
 
     private void checkOptions() {
@@ -101,13 +107,14 @@ final class RemoteRestoreCommand extends ArchiveCommand {
     }
 
     private void showDownload(long doneBytes, long totalBytes) {
-        // The total is the size of the archive, which a partial copy does not reach.
+        // The total of a partial copy is an estimate.
         if (doneBytes < totalBytes || !isPartial()) {
             showProgress("downloaded", doneBytes, totalBytes);
         }
     }
 
     private RemoteSummary copy(RemoteLog remote) {
+        remote.onCorruption(salvage ? OnCorruption.SALVAGE : OnCorruption.FAIL);
         return untilTime != null
                 ? remote.copyTo(directory, untilTime)
                 : remote.copyTo(directory, untilOffset == null ? Long.MAX_VALUE : untilOffset);

@@ -2,6 +2,7 @@ package io.tidemark.log.io.internal;
 
 import io.tidemark.log.io.DirectoryObjectStore;
 import io.tidemark.log.io.ObjectStore;
+import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ public final class StoreLocation {
     private static final int LENGTH_MAX = 2_000;
 
     /** One letter is a drive on Windows. */
-    private static final Pattern SCHEME = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]+:/");
+    private static final Pattern SCHEME = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]+:");
 
     private static final Pattern SECRET =
             Pattern.compile("(?i)[?&;][^=&]*(secret|password|token|signature|key|x-amz-credential)[^=&]*=");
@@ -63,6 +64,22 @@ public final class StoreLocation {
 
     public static boolean isDirectory(String location) {
         return !SCHEME.matcher(location).lookingAt();
+    }
+
+    /** Whether a location is a directory within another, also by way of symbolic links. Neither has to exist. */
+    public static boolean isInside(String location, Path directory) {
+        return isDirectory(location)
+                && resolved(Path.of(location))
+                        .startsWith(resolved(directory.toAbsolutePath().normalize()));
+    }
+
+    private static Path resolved(Path path) {
+        try {
+            return path.toRealPath();
+        } catch (final IOException missing) {
+            final Path parent = path.getParent();
+            return parent == null ? path : resolved(parent).resolve(path.getFileName());
+        }
     }
 
     /** Opens the store at a normalized location, without contacting it. */
