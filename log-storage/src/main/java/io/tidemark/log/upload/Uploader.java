@@ -211,7 +211,7 @@ public final class Uploader {
      * Checks the object that holds an offset before its records leave the disk, and uploads it again if it is gone.
      * Returns the offset after it.
      *
-     * @throws CorruptLogException if the log cannot replace it
+     * @throws DamagedObjectException if the log cannot replace it
      */
     public long ensureStored(long offset, LocalState local, Consumer<Entry> onReplaced) throws IOException {
         final Entry entry = tree.find(manifest.contents().entries(), offset);
