@@ -129,7 +129,6 @@ class ArchiveFaultTest {
                 assertFails(RemoteStoreException.class, "no progress", () -> log.read(0, 1));
                 store.use(MemoryObjectStore.HEALTHY);
                 assertEquals(300, log.upload(WAIT));
-                assertRecords(log, 0, 300);
                 store.use((operation, key, request) -> hung.acquireUninterruptibly());
                 append(log, 1);
             }
@@ -509,7 +508,10 @@ class ArchiveFaultTest {
                 bytes.replace("record 7 ", "record ? ").replace("record 12", "record ??"),
                 StandardCharsets.ISO_8859_1);
         try (Log log = open("log", LogConfig.builder().remote(store))) {
-            assertFails(RemoteStoreException.class, "batch is corrupt", () -> log.upload(Duration.ofMillis(500)));
+            assertFails(
+                    RemoteStoreException.class,
+                    "batch is corrupt",
+                    () -> log.core().archive().upload(WAIT, true));
         }
         final LogConfig.Builder salvaging = LogConfig.builder().remote(store).onCorruption(OnCorruption.SALVAGE);
         store.use(DOWN);

@@ -38,12 +38,14 @@ class SeaweedFsArchiveTest {
     @Test
     void shouldUploadRestoreAndFenceWithoutStoringCredentials() throws Exception {
         final String location = SeaweedFs.shared().newLocation().toString();
-        try (Log old = Log.openShared(directory.resolve("old"), LogConfig.builder().remote(location).build())) {
+        try (Log old = Log.openShared(
+                directory.resolve("old"), LogConfig.builder().remote(location).build())) {
             for (int i = 0; i < RECORDS; i++) {
                 old.append(value(i));
             }
             assertEquals(RECORDS, old.upload(WAIT));
-            assertEquals(RECORDS, Log.restore(location, directory.resolve("new")).endOffset());
+            assertEquals(
+                    RECORDS, Log.restore(location, directory.resolve("new")).endOffset());
             old.append(value(0));
             assertThrows(WriterFencedException.class, () -> old.upload(WAIT));
         }
