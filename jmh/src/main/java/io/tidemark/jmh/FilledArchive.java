@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An archive in a directory, which the log's uploader has written without a log and without fsync. A record's timestamp
@@ -48,6 +49,11 @@ final class FilledArchive {
                 try (InputStream in = content.open()) {
                     Files.copy(in, directory.resolve(key));
                 }
+            }
+
+            @Override
+            public @Nullable InputStream read(String key, long position, long length) throws IOException {
+                return store().read(key, position, length);
             }
         };
         Manifest.Stored claimed = new Claim(store, new UUID(1, 1).toString(), "1").create(flushedTo(0));

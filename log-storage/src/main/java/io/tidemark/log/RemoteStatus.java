@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param localStartOffset the first offset on the local disk
  * @param remoteEndOffset the restore point: the records below it are in the archive
  * @param lagOffsets the number of offsets from the restore point to the log end
- * @param lag about how long the oldest of them has waited in this run; zero if there is none
+ * @param lag at most how long the oldest of them has waited in this run; zero if there is none
  * @param error why the uploader is retrying or fenced; null otherwise
  */
 public record RemoteStatus(

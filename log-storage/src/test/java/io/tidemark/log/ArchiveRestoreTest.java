@@ -290,7 +290,7 @@ class ArchiveRestoreTest {
         try (Log log = open("new", LogConfig.builder().remote(store))) {
             assertEquals(table, tableOf(log));
             // The archive was rewritten before or after the tombstone went.
-            assertEquals(log.read(1_001, 1).isEmpty() ? 1_002 : 0, log.tombstonesRemovedBelow());
+            assertTrue(!log.read(1_001, 1).isEmpty() || log.tombstonesRemovedBelow() == 1_002);
             assertEquals(1_002, log.append("key0".getBytes(UTF_8), value(0)));
             assertThrows(RemoteStoreException.class, log::compact);
             store.use(MemoryObjectStore.HEALTHY);

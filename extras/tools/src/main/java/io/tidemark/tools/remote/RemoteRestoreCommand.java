@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
             "Brings back the records, settings and reader positions. The new log takes the archive over, and the "
                     + "previous writer is fenced: it can no longer upload. Only a compacted log is downloaded.",
             "With --copy, --until-offset, --until-time or --salvage, it downloads a separate log without an archive "
-                    + "instead, and fences no log. A copy ends with a whole batch, so it may end earlier than requested.",
+                    + "instead, and fences no log. A copy ends with a whole batch, so it may end earlier.",
             "If it is interrupted, run it again."
         })
 final class RemoteRestoreCommand extends ArchiveCommand {

@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
 
 /** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
 final class ReleaseRecorder {
-    private static final Pattern API = Pattern.compile(
-            "io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.(?!thread)\\w+)?"
-                    + "|coordination\\.zk\\.embedded"
-                    + "|security|metrics|migration|junit|micrometer|statemachine|remote\\.s3)\\.[^.]+|wire\\.ErrorCode)");
+    private static final Pattern API =
+            Pattern.compile("io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.(?!thread)\\w+)?"
+                    + "|coordination\\.zk\\.embedded|remote\\.s3"
+                    + "|security|metrics|migration|junit|micrometer|statemachine)\\.[^.]+|wire\\.ErrorCode)");
 
     private ReleaseRecorder() {}
 
