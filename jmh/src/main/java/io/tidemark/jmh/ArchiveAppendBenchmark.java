@@ -56,8 +56,8 @@ public class ArchiveAppendBenchmark {
     public int pace;
 
     /**
-     * The archive. A store that is {@code discarding} reads each object and drops its batches, which stands for another machine
-     * without the cost of the network. A {@code directory} is on the log's own disk.
+     * The archive. A store that is {@code discarding} reads each object and drops its batches, which stands for
+     * another machine without the cost of the network. A {@code directory} is on the log's own disk.
      */
     @Param({"discarding", "none", "directory"})
     public String store = "";
