@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -179,20 +181,66 @@ class SizeLimitTest {
     @Test
     void shouldCompactToMakeRoomForARejectedAppend() {
         append(openTable(), 900, 1, VALUE);
-        final Log events =
-                open("events", LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE));
+        final Log events = open("events", queue());
         fill(events);
         maintainForAWhile();
         append(events, 700, 1, VALUE);
     }
 
     @Test
+    void shouldKeepCountingABatchThatIsBeingAppended() {
+        final AtomicReference<Runnable> duringAppend = new AtomicReference<>();
+        final EpochClock clock = () -> {
+            final Runnable action = duringAppend.getAndSet(null);
+            if (action != null) {
+                action.run();
+            }
+            return 0;
+        };
+        table.store =
+                LogStore.open(DATA, table.storeConfig.bytesMax(LIMIT).build(), CompactedLog.memory(), clock, () -> 0);
+        final Log first = open("first", queue().timestampType(TimestampType.APPEND_TIME));
+        final AtomicReference<Log> second = new AtomicReference<>();
+        first.append(VALUE);
+        // Opening a log makes the store count again.
+        duringAppend.set(() -> {
+            second.set(open("second", queue()));
+            second.get().append(VALUE);
+        });
+        // The batch has its own timestamp, so the clock is first read after its admission.
+        final BatchBuilder batch = new BatchBuilder(LIMIT);
+        batch.append(0, null, new byte[LIMIT / 4]);
+        first.append(batch);
+        assertFillsExactly(first, second.get());
+    }
+
+    @Test
+    void shouldKeepCountingHeldAppends() {
+        openTable();
+        final Log first = open("first", queue().durability(LogDurability.FSYNCED));
+        first.holdAppends();
+        append(first, 100, 1, VALUE);
+        final Log second = open("second", queue());
+        second.append(VALUE);
+        first.releaseAppends();
+        assertFillsExactly(first, second);
+    }
+
+    private static LogConfig.Builder queue() {
+        return LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE);
+    }
+
+    private static void assertFillsExactly(Log first, Log second) {
+        fill(second);
+        final long bytes = first.sizeBytes() + second.sizeBytes();
+        assertTrue(bytes <= LIMIT && bytes > LIMIT - 2 * VALUE.length, "bytes=" + bytes);
+    }
+
+    @Test
     void shouldStoreWhatALeaderAccepted() {
         openTable();
-        final Log leader =
-                open("leader", LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE));
-        final Log follower =
-                open("follower", LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE));
+        final Log leader = open("leader", queue());
+        final Log follower = open("follower", queue());
         fill(leader);
         leader.forEachBatch(0, 5, batch -> {
             final byte[] copy = new byte[batch.sizeInBytes()];

@@ -47,7 +47,7 @@ class WaitingAppendTest {
             while (!isDone() && !isWaiting()) {
                 Thread.onSpinWait();
             }
-            assertFalse(isDone());
+            assertFalse(isDone(), () -> "the append did not wait, but failed: " + failure());
         }
 
         private boolean isWaiting() {

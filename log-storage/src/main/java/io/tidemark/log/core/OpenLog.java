@@ -231,6 +231,11 @@ public final class OpenLog implements SizeLimit.Counted {
     }
 
     @Override
+    public long pendingBytes() {
+        return appender.pendingBytes();
+    }
+
+    @Override
     public boolean isFailed() {
         return status.isFailed();
     }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -32,23 +32,31 @@ public final class SizeLimit {
 
         long sizeBytes();
 
+        /** Returns the bytes that were admitted, until {@link #sizeBytes} includes them or their append has failed. */
+        long pendingBytes();
+
         boolean isFailed();
     }
 
     private final long bytesMax;
     private final Supplier<? extends List<? extends Counted>> logs;
-    private final AtomicLong keptBytes = new AtomicLong();
     private final AtomicBoolean hasRejected = new AtomicBoolean();
     private final Object changeLock = new Object();
     /** Guarded by {@code changeLock}. */
     private long changes;
 
+    /** Guarded by {@code this}. */
+    private long keptBytes;
+    /** Whether the last count met a pending batch, which it may have counted twice. Guarded by {@code this}. */
+    private boolean isUpperBound;
+
     private volatile boolean isStale = true;
-    private volatile long segmentBytesMax = Long.MAX_VALUE;
+    private volatile long segmentBytesMax;
 
     public SizeLimit(long bytesMax, Supplier<? extends List<? extends Counted>> logs) {
         this.bytesMax = bytesMax;
         this.logs = logs;
+        segmentBytesMax = segmentBytesFor(1);
     }
 
     public boolean appliesTo(LogConfig config) {
@@ -68,19 +76,24 @@ public final class SizeLimit {
                 && (appliesTo(log.config()) || isUnlimited(log.config(), log.retentionRules()));
     }
 
-    /** Counts a new batch, or throws if it does not fit. */
-    public void take(TopicPartition partition, int length) {
-        if (isStale) {
+    /**
+     * Counts a new batch, or throws if it does not fit.
+     *
+     * @param admitted is set to the length before any later count, and is part of the log's pending bytes
+     */
+    public synchronized void take(TopicPartition partition, int length, AtomicInteger admitted) {
+        if (isStale || (isUpperBound && keptBytes + length > bytesMax)) {
             recount();
         }
-        if (keptBytes.addAndGet(length) > bytesMax) {
-            final long kept = keptBytes.addAndGet(-length);
+        if (keptBytes + length > bytesMax) {
             hasRejected.set(true);
             throw new SizeLimitException("the size limit is reached, and cleanup.policy=none deletes nothing: log="
-                    + partition + ", data.bytes.max=" + bytesMax + ", undeletableBytes=" + kept + ", batchBytes="
+                    + partition + ", data.bytes.max=" + bytesMax + ", undeletableBytes=" + keptBytes + ", batchBytes="
                     + length + "; nothing of the batch was stored, delete records or raise the limit; a log with an"
                     + " archive has room again after its upload");
         }
+        keptBytes += length;
+        admitted.set(length);
     }
 
     /** Returns the size at which such a log rolls, so that deleting a part of its records frees space. */
@@ -101,6 +114,7 @@ public final class SizeLimit {
     private synchronized void recount() {
         isStale = false;
         long bytes = 0;
+        long pending = 0;
         int limited = 0;
         final Map<String, Long> unlimited = new HashMap<>();
         for (final Counted log : logs.get()) {
@@ -108,6 +122,8 @@ public final class SizeLimit {
                 continue;
             }
             if (!log.config().cleanupPolicy().deletes() || LogSettings.isTiered(log.config())) {
+                // In this order, so that a batch that is stored in between is not missed.
+                pending += log.pendingBytes();
                 bytes += log.sizeBytes();
                 limited += appliesTo(log.config()) ? 1 : 0;
             } else if (isUnlimited(log.config(), log.retentionRules())) {
@@ -118,8 +134,13 @@ public final class SizeLimit {
         for (final long topicBytes : unlimited.values()) {
             bytes += Math.min(topicBytes, SizeLimitPolicy.shareOf(bytesMax, unlimited.size()));
         }
-        keptBytes.set(bytes);
-        segmentBytesMax = Math.max(LogConfig.EXTENT_BYTES_MIN, bytesMax / SEGMENTS / Math.max(1, limited));
+        keptBytes = bytes + pending;
+        isUpperBound = pending > 0;
+        segmentBytesMax = segmentBytesFor(Math.max(1, limited));
+    }
+
+    private long segmentBytesFor(int logCount) {
+        return Math.max(LogConfig.EXTENT_BYTES_MIN, bytesMax / SEGMENTS / logCount);
     }
 
     /** Returns the open logs that share the limit. */

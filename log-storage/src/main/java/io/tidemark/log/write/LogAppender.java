@@ -30,6 +30,7 @@ import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.SizeLimit;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.DirectBuffer;
 
 /**
@@ -65,6 +66,10 @@ public final class LogAppender {
     /** The log end including buffered batches; {@code NO_OFFSET} if there are none. */
     private volatile long gatheredEnd = BatchDescriptor.NO_OFFSET;
 
+    private volatile long gatheredBytes;
+    /** The length of the batch being appended, if the size limit has counted it. */
+    private final AtomicInteger admittedBytes = new AtomicInteger();
+
     public LogAppender(LogOwners owners, ActiveSegment active, TransactionMarkers transactions) {
         context = owners.context();
         status = owners.status();
@@ -86,6 +91,11 @@ public final class LogAppender {
     public long end() {
         final long gathered = gatheredEnd;
         return gathered == BatchDescriptor.NO_OFFSET ? segments.view().endOffset() : gathered;
+    }
+
+    /** Returns the bytes that are being appended or are buffered. May count a batch twice. Thread-safe. */
+    public long pendingBytes() {
+        return admittedBytes.get() + gatheredBytes;
     }
 
     public long lastAppendTimeMs() {
@@ -146,6 +156,7 @@ public final class LogAppender {
             throw status.fail("batches cannot be written", e);
         }
         segments.publishEnd(gatheredEnd);
+        gatheredBytes = 0;
         gatheredEnd = BatchDescriptor.NO_OFFSET;
     }
 
@@ -198,8 +209,9 @@ public final class LogAppender {
         if (baseOffset > Long.MAX_VALUE - 1 - count) {
             throw rejected(BatchDefect.BAD_OFFSET, batch, index, length, rules.batchBytesMax());
         }
-        if (sizeLimit.appliesTo(settings.config())) {
-            sizeLimit.take(context.partition(), length);
+        final boolean isLimited = sizeLimit.appliesTo(settings.config());
+        if (isLimited) {
+            sizeLimit.take(context.partition(), length, admittedBytes);
         }
         try {
             rollForSizeLimit();
@@ -210,6 +222,10 @@ public final class LogAppender {
         } catch (final RuntimeException e) {
             sizeLimit.recountLater();
             throw e;
+        } finally {
+            if (isLimited) {
+                admittedBytes.set(0);
+            }
         }
         announceMarker(batch, index);
         return baseOffset;
@@ -372,6 +388,7 @@ public final class LogAppender {
                 return;
             }
             gatheredEnd = lastOffset + 1;
+            gatheredBytes = writer.gatheredBytes();
             if (!isHeld) {
                 writeGathered();
                 writer.returnBuffer();
