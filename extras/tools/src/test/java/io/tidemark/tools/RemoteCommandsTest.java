@@ -193,18 +193,17 @@ final class RemoteCommandsTest {
         try (Log log = Log.openShared(
                 root.resolve("large"),
                 LogConfig.builder().remote(root.resolve("missing").toString()).build())) {
-            for (int i = 0; i < 16; i++) {
+            for (int i = 0; i < 32; i++) {
                 log.append(new byte[512 << 10]);
             }
         }
 
-        assertContains(run(0, "remote verify MISSING").err(), "checked 1 of 8 MiB", "checked 8 of 8 MiB");
-        assertEquals(
-                List.of("downloaded 1 of 8 MiB", "downloaded 2 of 8 MiB"),
-                run(0, "remote restore MISSING DIR --until-offset 4")
-                        .err()
-                        .lines()
-                        .toList());
+        assertContains(run(0, "remote verify MISSING").err(), "checked 2 of 16 MiB", "checked 16 of 16 MiB");
+        // A partial copy counts only its share of the archive.
+        assertContains(
+                run(0, "remote restore MISSING DIR --until-offset 20").err(),
+                "downloaded 2 of 10 MiB",
+                "downloaded 9 of 10 MiB");
     }
 
     @Test
