@@ -197,6 +197,7 @@ final class EmbeddedServer implements CoordinationServer {
     /** Runs the member from its files until it fails, is closed, or needs another peer. */
     private void runPeer(Membership membership) {
         MemberPeer peer = null;
+        threads.beforeStart();
         try {
             LibraryClasses.initialize(X509Util.class);
             LibraryClasses.initialize(NIOServerCnxnFactory.class);
@@ -206,7 +207,7 @@ final class EmbeddedServer implements CoordinationServer {
                     new MemberDirectory(path, membership.roster().all().size());
             directory.files().onFailure(this::fail);
             membership.load(directory.files());
-            peer = new MemberPeer(membership, addresses, config, this::fail);
+            peer = new MemberPeer(membership, addresses, config, threads::report);
             peer.open(directory);
             started.complete(null);
             supervise(peer, directory, membership);
@@ -215,6 +216,7 @@ final class EmbeddedServer implements CoordinationServer {
         } catch (Throwable thrown) {
             fail(thrown);
         }
+        threads.beforeStop();
         try {
             stateWriter.close();
             states = MemberStates.stopped(states, config.id());

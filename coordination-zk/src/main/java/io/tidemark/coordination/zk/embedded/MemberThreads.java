@@ -11,16 +11,21 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.zookeeper.server.SyncRequestProcessor;
 import org.apache.zookeeper.util.ServiceUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The threads of one member. A thread that ZooKeeper creates inherits this group, which identifies it when it asks to
  * exit the JVM, and at close. Thread-safe.
  */
 final class MemberThreads extends ThreadGroup {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberThreads.class);
     private static final Duration END_WAIT = Duration.ofSeconds(5);
 
     private final LongSupplier nanoClock = SystemSeam.nanoClock();
     private volatile Consumer<Throwable> onFailure;
+    private volatile boolean isStopping;
+    private volatile List<Thread> ofEarlierPeers = List.of();
 
     MemberThreads(String name, Consumer<Throwable> onFailure) {
         super(name);
@@ -60,7 +65,7 @@ final class MemberThreads extends ThreadGroup {
         public void accept(Integer code) {
             if (Thread.currentThread().getThreadGroup() instanceof MemberThreads member) {
                 Error fatal = new ExitRequest(code);
-                member.onFailure.accept(fatal);
+                member.report(fatal);
                 // The caller does not expect a return, and could continue with inconsistent data.
                 throw fatal;
             }
@@ -75,7 +80,27 @@ final class MemberThreads extends ThreadGroup {
 
     @Override
     public void uncaughtException(Thread thread, Throwable thrown) {
-        onFailure.accept(thrown);
+        report(thrown);
+    }
+
+    /** Fails the member, unless the calling thread belongs to a peer that was told to stop. */
+    void report(Throwable thrown) {
+        if (isStopping || ofEarlierPeers.contains(Thread.currentThread())) {
+            LOG.debug("a thread of a stopped ZooKeeper server failed", thrown);
+        } else {
+            onFailure.accept(thrown);
+        }
+    }
+
+    /** Call before a peer starts. The threads of the previous one may still be ending. */
+    void beforeStart() {
+        ofEarlierPeers = threads();
+        isStopping = false;
+    }
+
+    /** Call before a peer is stopped. ZooKeeper then clears state, such as the vote, that its threads still use. */
+    void beforeStop() {
+        isStopping = true;
     }
 
     /**
@@ -111,6 +136,7 @@ final class MemberThreads extends ThreadGroup {
     /** Drops the reference to the member, because JDK 17 keeps a group reachable from its parent. */
     void release() {
         onFailure = thrown -> {};
+        ofEarlierPeers = List.of();
     }
 
     private List<Thread> threads() {

@@ -127,6 +127,29 @@ class MemberChangesTest {
     }
 
     @Test
+    void shouldKeepAnAddedMemberWhenAThreadOfItsStoppedServerFails() throws InterruptedException {
+        try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
+            start(ensemble, uri(ensemble, 1), 1);
+            ensemble.awaitJoined();
+            start(ensemble, uri(ensemble, 1, 2, 3), 2);
+            CompletableFuture<Void> added = new CompletableFuture<>();
+            Thread late = new Thread(ensemble.threads(2).get(0).getThreadGroup(), () -> {
+                added.join();
+                throw new IllegalStateException("the server has stopped");
+            });
+            late.start();
+            // The member replaces its server to take the new list.
+            assertTrue(Coordinations.members(uri(ensemble, 1), waiting(PATIENT)).add(2, address(ensemble, 2)));
+            added.complete(null);
+            late.join();
+
+            ensemble.write("/after");
+            ensemble.stop(2);
+            assertFalse(ensemble.failure.isDone());
+        }
+    }
+
+    @Test
     void shouldStopAMemberThatStartedAloneBesideItsEnsemble() {
         try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
             ensemble.up(1, 2, 3);
