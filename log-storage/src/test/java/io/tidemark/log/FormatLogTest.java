@@ -112,7 +112,9 @@ class FormatLogTest {
             Directories.deleteAll(killed);
             Directories.deleteAll(powerless);
         }
-        assertTrue(truncated > 10 && recovered > 10, () -> "truncated=" + truncated + ", recovered=" + recovered);
+        assertTrue(truncated > 10, () -> "truncated=" + truncated);
+        // The marker needs a boot id, which Windows lacks.
+        assertTrue(whole.isWindows() ? recovered == 0 : recovered > 10, () -> "recovered=" + recovered);
     }
 
     private void check(Path data, String boot, String what) throws IOException {
