@@ -30,7 +30,7 @@ public record RemoteStatus(
         ACTIVE,
         /** The last attempt failed, and will be repeated. */
         RETRYING,
-        /** Uploads have stopped for good; see {@link WriterFencedException}. */
+        /** Uploads have stopped permanently; see {@link WriterFencedException}. */
         FENCED
     }
 }

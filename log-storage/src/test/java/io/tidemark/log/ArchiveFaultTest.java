@@ -346,6 +346,36 @@ class ArchiveFaultTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldNotDeleteTheLastCopyOfRecordsWhoseArchiveIsGone(boolean isReachable) throws Exception {
+        try (Log log = open("log", tiered(store).localRetentionBytes(200_000))) {
+            append(log, 100);
+            log.upload(WAIT);
+            store.objects().clear();
+            final AtomicInteger requests = new AtomicInteger();
+            store.use((operation, key, request) -> {
+                requests.incrementAndGet();
+                if (!isReachable) {
+                    throw new IOException("connection refused");
+                }
+                request.run();
+            });
+            append(log, 200);
+            awaitState(log, RemoteStatus.State.RETRYING);
+            for (int attempt = 0; attempt < 3; attempt++) {
+                log.maintain();
+                final int before = requests.get();
+                await(() -> requests.get() > before);
+                assertThrows(
+                        RemoteStoreException.class, () -> log.core().archive().upload(WAIT, true));
+            }
+            log.maintain();
+            assertEquals(0, log.remoteStatus().localStartOffset());
+            assertRecords(log, 0, 1_500);
+        }
+    }
+
     @Test
     void shouldNotStartANewArchiveWhereTheSettingsKnowOfOne() throws Exception {
         write(40);

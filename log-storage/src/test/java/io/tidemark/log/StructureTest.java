@@ -101,7 +101,6 @@ class StructureTest {
             Map.entry("RemoteRange.attach", "LogArchive"),
             Map.entry("RemoteRange.confirm", "UploadRounds"),
             Map.entry("RemoteRange.checked", "UploadRounds"),
-            Map.entry("RemoteRange.skipCheck", "LogArchive"),
             Map.entry("RemoteRange.fence", "LogArchive"),
             Map.entry("RemoteRange.deleteBelow", "LogRetention"),
             Map.entry("RemoteRange.limitTruncation", "UploadRounds UploadSource"),

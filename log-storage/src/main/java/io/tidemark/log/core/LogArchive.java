@@ -173,8 +173,6 @@ public final class LogArchive {
                     e instanceof StorageException known
                             ? known
                             : RemoteAccess.failed("upload failed", claim.store(), e));
-            // Uploaded records may still make room for new ones during an outage.
-            segments.remote().skipCheck();
             retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
             return TimeUnit.MILLISECONDS.toNanos(retryMs);
         }

@@ -107,13 +107,6 @@ public final class RemoteRange {
         status.changed().set();
     }
 
-    /** Relies on the earlier confirmation, because the store cannot be asked. For the uploader only. */
-    public void skipCheck() {
-        if (isCheckDue()) {
-            checked(wantedBelow, false);
-        }
-    }
-
     /** Whether the archive lacks records that retention wants to delete from the disk. */
     public boolean isCheckBlocked() {
         return isCheckBlocked;

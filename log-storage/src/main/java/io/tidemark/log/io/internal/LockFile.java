@@ -98,7 +98,7 @@ public final class LockFile implements Closeable {
         }
     }
 
-    /** A channel that runs out of memory while it closes keeps its locks for good. Releasing one allocates nothing. */
+    /** A channel that runs out of memory while it closes never frees its locks. Releasing one allocates nothing. */
     private static void close(@Nullable AsynchronousFileChannel opened, @Nullable FileLock lock) throws IOException {
         try (opened) {
             if (lock != null && lock.isValid()) {
