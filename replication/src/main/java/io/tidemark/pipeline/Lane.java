@@ -46,7 +46,7 @@ final class Lane {
 
     /** Bounds a wait so that deadline arithmetic cannot overflow. */
     private static final long PARK_MAX_NS = 3_600_000_000_000L;
-    /** The interval between checks for idle producers. */
+    /** How soon the lane retries a fence or a restart that it could not finish for lack of memory. */
     private static final long RESET_RETRY_NS = 50_000_000L;
 
     private enum Stage {
