@@ -139,6 +139,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         }
         commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         Examples.addTo(line);
+        CommandHeadings.addTo(line);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.registerConverter(Path.class, TextFiles::path);
         line.registerConverter(Acks.class, KafkaOptions::acks);
