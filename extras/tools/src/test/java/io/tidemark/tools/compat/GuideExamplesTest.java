@@ -1,143 +1,160 @@
 package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.tidemark.coordination.Await;
 import java.io.IOException;
-import java.io.StringWriter;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
-import javax.tools.ToolProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Compiles every Java block of the guides. A block with imports is a source file. The others become one class per page:
- * declarations as its members, and statements as methods. They may use the names of {@link #CONTEXT} without declaring
- * them. Each block keeps its line numbers, so an error in Page_log.java names the line of log.md.
+ * Runs every Java block of the tutorial, the guides and the operations pages on real logs and brokers. The resource
+ * {@code guide-examples.txt} has the variables that blocks may use, and the checks of their results.
  */
 final class GuideExamplesTest {
-    private static final Pattern BLOCK = Pattern.compile("(?s)```java\n(.*?)```");
-    private static final Pattern DECLARATION = Pattern.compile("(?:public|class|record) ");
-    private static final Pattern CLASS_NAME = Pattern.compile("(?m)^(?:public )?class (\\w+)");
+    private static final Path DOCS = Path.of("../../docs");
+    private static final Path SCRIPTS = Path.of("src/test/resources/guide-examples.txt");
+    private static final String COMMON = "every block";
 
-    private static final String IMPORTS = """
-            import com.fasterxml.jackson.core.type.TypeReference;
-            import com.fasterxml.jackson.databind.ObjectMapper;
-            import io.tidemark.broker.*;
-            import io.tidemark.statemachine.*;
-            import java.io.*;
-            import java.nio.ByteBuffer;
-            import java.nio.file.*;
-            import java.time.*;
-            import java.util.*;
-            import java.util.concurrent.*;
-            import java.util.concurrent.atomic.*;
-            """.replace('\n', ' ');
+    /** Longer than a script waits, so that a failed check is not reported as a hang. */
+    private static final Duration DEADLINE = Await.DEADLINE.multipliedBy(2);
 
-    // The two packages have exceptions of the same names.
-    private static final String LOG = "import io.tidemark.log.*; ";
-    private static final String CLIENT = "import io.tidemark.client.*; import io.tidemark.log.TopicPartition; "
-            + "import io.tidemark.log.Compression; ";
-
-    /** What an application would have around the examples. */
-    private static final String CONTEXT = """
-            class Context {
-                Path dir; Log log; Outbox outbox; String bookmark;
-                Broker broker; BrokerConfig config; BrokerConfig.Builder builder; PartitionLeadership leadership;
-                Client client; Producer producer; Consumer consumer; TopicPartition partition;
-                byte[] key, value, traceId; ByteBuffer keyBuffer, valueBuffer; List<ProducerRecord> records;
-                long lastReadOffset; boolean running; AtomicBoolean ready; Cache cache; Workers workers;
-                org.agrona.concurrent.IdleStrategy idleStrategy; ScheduledExecutorService scheduler; Future<?> job;
-                Page_state_machine.Stock stock; Replicated<Page_state_machine.Sell, Boolean> node;
-
-                void process(Object... values) {}
-                byte[] invoiceFor(byte[] order) { return order; }
-                void reconnect() {}
-                int doOwnWork() { return 0; }
-
-                interface Cache { void apply(ConsumedRecord record); void clear(int partition); }
-                interface Workers { void start(PartitionLeadership of); void stop(PartitionLeadership of); }
-                interface Command {}
-                interface Result {}
-                record ExpireReservations() implements Command {}
-            }
-            """;
+    /** Examples mostly wait for brokers and disks, so several run at a time. */
+    private final ExecutorService pool = Executors.newFixedThreadPool(4);
 
     @TempDir
     Path directory;
 
-    @Test
-    void shouldCompileEveryExample() throws IOException {
-        List<Path> sources = new ArrayList<>(List.of(write("Context", IMPORTS + LOG + CLIENT + CONTEXT)));
-        try (Stream<Path> pages = Files.list(Path.of("../../docs/guide"))) {
-            for (Path page : pages.toList()) {
-                sources.addAll(extract(page));
+    private URLClassLoader loader;
+
+    @AfterEach
+    void stop() throws IOException {
+        pool.shutdownNow();
+        if (loader != null) {
+            loader.close();
+        }
+    }
+
+    @TestFactory
+    List<DynamicTest> shouldRunEveryExample() throws IOException {
+        List<GuideBlock> blocks = blocks();
+        Map<String, GuideScript> scripts = GuideScript.parse(Files.readString(SCRIPTS));
+        Set<String> unused = new TreeSet<>(scripts.keySet());
+        blocks.forEach(block -> unused.remove(block.key()));
+        assertEquals(Set.of(COMMON), unused, "scripts without a block");
+        compile(blocks, scripts);
+
+        List<DynamicTest> tests = new ArrayList<>();
+        for (GuideBlock block : blocks) {
+            if (!scripts.getOrDefault(block.key(), GuideScript.NONE).isRunElsewhere()) {
+                Future<?> result = pool.submit(() -> run(block, DEADLINE));
+                tests.add(dynamicTest(block.toString(), result::get));
             }
         }
+        return tests;
+    }
 
-        assertEquals("", compile(sources));
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            Path.missing();                     | bad.md:5: error
+            Optional.empty().orElseThrow();     | bad.md:5 failed: java.util.NoSuchElementException
+            class Unused {}                     | bad.md:3 declares types that nothing runs
+            String uri = "s3://bucket/orders";  | bad.md:3 would use "s3://bucket/orders"
+            String address = "broker7:9092";    | bad.md:3 would use "broker7:9092"
+            BrokerConfig.builder().port(9094);  | bad.md:3 would use port(9094)
+            """)
+    void shouldReportThePageAndLineOfAWrongExample(String code, String expected) {
+        String message = failureOf(code.startsWith("class") ? code : "int first = 1;\n" + code, DEADLINE);
+
+        assertTrue(message.contains(expected), message);
     }
 
     @Test
-    void shouldReportTheLineOfAWrongExample() throws IOException {
-        Path page = Files.writeString(directory.resolve("bad.md"), "# Title\n\n```java\nPath.missing();\n```\n");
-        List<Path> sources = new ArrayList<>(extract(page));
-        sources.add(write("Context", "class Context {}"));
+    void shouldReportAnExampleThatHangs() {
+        String message = failureOf("new CountDownLatch(1).await();", Duration.ofMillis(100));
 
-        String errors = compile(sources);
-
-        assertTrue(errors.contains("Page_bad.java:4:"), errors);
+        assertTrue(message.matches("(?s)bad.md:[34] failed: .*timed out.*"), message);
     }
 
-    private List<Path> extract(Path page) throws IOException {
-        String text = Files.readString(page);
-        String name = "Page_" + page.getFileName().toString().replace(".md", "").replace('-', '_');
-        String imports = IMPORTS + (name.startsWith("Page_log") ? LOG : CLIENT);
-        StringBuilder source = new StringBuilder(imports + "class " + name + " extends Context {");
-        List<Path> files = new ArrayList<>();
-        int end = 0;
-        for (MatchResult block : BLOCK.matcher(text).results().toList()) {
-            String code = block.group(1);
-            if (code.startsWith("import ")) {
-                files.add(write(
-                        CLASS_NAME
-                                .matcher(code)
-                                .results()
-                                .findFirst()
-                                .orElseThrow()
-                                .group(1),
-                        code));
-                continue;
+    private String failureOf(String code, Duration deadline) {
+        List<GuideBlock> blocks = GuideBlock.parse("bad.md", "# Title\n\n```java\n" + code + "\n```\n");
+        return assertThrows(AssertionError.class, () -> {
+                    compile(blocks, Map.of(COMMON, GuideScript.NONE));
+                    run(blocks.get(0), deadline);
+                })
+                .getMessage();
+    }
+
+    private static List<GuideBlock> blocks() throws IOException {
+        List<GuideBlock> blocks = new ArrayList<>();
+        for (String part : List.of("operations", "guide", "tutorial.md")) {
+            try (Stream<Path> files = Files.walk(DOCS.resolve(part))) {
+                for (Path page : files.filter(file -> file.toString().endsWith(".md"))
+                        .sorted()
+                        .toList()) {
+                    String name = DOCS.relativize(page).toString().replace('\\', '/');
+                    blocks.addAll(GuideBlock.parse(name, Files.readString(page)));
+                }
             }
-            source.append(text.substring(end, block.start(1)).replaceAll("[^\n]", ""));
-            end = block.end(1);
-            boolean isDeclaration = DECLARATION.matcher(code).lookingAt();
-            source.append(isDeclaration ? code : "void example" + end + "() throws Exception {" + code + "}");
         }
-        files.add(write(name, source + "}"));
-        return files;
+        return blocks;
     }
 
-    private Path write(String name, String source) throws IOException {
-        return Files.writeString(directory.resolve(name + ".java"), source);
+    private void compile(List<GuideBlock> blocks, Map<String, GuideScript> scripts) throws IOException {
+        Path classes = Files.createDirectory(directory.resolve("classes"));
+        new GuideCompiler(scripts, scripts.get(COMMON)).compile(blocks, classes);
+        loader = new URLClassLoader(
+                new URL[] {classes.toUri().toURL()}, getClass().getClassLoader());
     }
 
-    /** Returns the compiler's messages. An example must not use a deprecated method either. */
-    private String compile(List<Path> sources) throws IOException {
-        var compiler = ToolProvider.getSystemJavaCompiler();
-        var messages = new StringWriter();
-        String classPath = System.getProperty("java.class.path");
-        var options = List.of("-proc:none", "-Xlint:deprecation", "-cp", classPath, "-d", directory.toString());
-        try (var files = compiler.getStandardFileManager(null, null, null)) {
-            compiler.getTask(messages, files, null, options, null, files.getJavaFileObjectsFromPaths(sources))
-                    .call();
+    private void run(GuideBlock block, Duration deadline) {
+        try {
+            Path root = Files.createDirectory(directory.resolve(block.className()));
+            var constructor = loader.loadClass(block.className())
+                    .asSubclass(GuideContext.class)
+                    .getConstructor(Path.class);
+            assertTimeoutPreemptively(deadline, () -> {
+                try (GuideContext example = constructor.newInstance(root)) {
+                    example.run();
+                }
+            });
+        } catch (Exception | AssertionError e) {
+            throw new AssertionError(block.page() + ":" + lineOf(e, block) + " failed: " + e, e);
         }
-        return messages.toString();
+    }
+
+    /** Returns the line that threw or hung. The code of a script counts as the first line or the closing fence. */
+    private static int lineOf(Throwable failure, GuideBlock block) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            for (StackTraceElement frame : cause.getStackTrace()) {
+                if (("/" + block.page()).endsWith("/" + frame.getFileName())) {
+                    return Math.max(block.line(), frame.getLineNumber());
+                }
+            }
+        }
+        return block.line();
     }
 }
