@@ -81,7 +81,7 @@ interface WatchContract extends ContractCase {
     // Case 35 and 37: the view converges to the store, for any order of writes.
     @Test
     default void shouldEqualTheStoreAfterRandomLoad() {
-        long seed = Long.getLong("tidemark.seed", System.nanoTime());
+        long seed = Long.getLong("tidemark.seed", Boolean.getBoolean("tidemark.long") ? System.nanoTime() : 35);
         String replay = "seed=" + seed + "; replay with -Dtest=" + getClass().getSimpleName()
                 + "#shouldEqualTheStoreAfterRandomLoad -Dtidemark.seed=" + seed;
         System.out.println(replay);

@@ -15,6 +15,7 @@ import io.tidemark.client.ProducerFencedException;
 import io.tidemark.client.TransactionDescription;
 import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,8 +73,7 @@ class TransactionsTest extends TransactionCase {
 
     @Test
     void shouldFindTheMarkersOfInterleavedTransactionsThatAreLongerThanARead() {
-        long seed = System.nanoTime();
-        System.out.println("seed=" + seed);
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         List<Producer> producers = Stream.of("a", "b", "c")
                 .map(id -> client.producer(ProducerConfig.builder()

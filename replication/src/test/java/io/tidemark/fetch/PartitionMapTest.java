@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.partition.PartitionId;
+import io.tidemark.watchdog.TestSeed;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -19,8 +20,7 @@ class PartitionMapTest {
     // Puts, replacements and removals at random, over few keys so that runs of slots are broken and closed again.
     @Test
     void shouldHoldWhatAHashMapHolds() {
-        long seed = System.nanoTime();
-        System.out.println("seed=" + seed + "; to replay, set the seed in PartitionMapTest");
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         PartitionMap<String> map = new PartitionMap<>();
         Map<PartitionId, String> model = new HashMap<>();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
@@ -536,7 +537,7 @@ class GroupCoordinatorTest {
 
     @Test
     void shouldKeepAnyOffsetsExactly() {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = TestSeed.from("seed");
         Random random = new Random(seed);
         long[] numbers = {-2, -1, 0, 125, 126, Integer.MIN_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE};
         Map<Integer, GroupOffset> expected = new HashMap<>();

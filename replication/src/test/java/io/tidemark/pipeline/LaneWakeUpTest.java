@@ -21,6 +21,7 @@ import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.Transport;
+import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.FrameDescriptor;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -260,8 +261,7 @@ class LaneWakeUpTest {
     @Test
     @Timeout(120)
     void shouldWakeALaneThatWaitsInTheNetwork() {
-        long seed = System.nanoTime();
-        System.out.println("seed=" + seed + "; to replay, set the seed in LaneWakeUpTest");
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         LaneAgent lane = lane(new FakeConductor());
         AtomicLong walks = new AtomicLong();

@@ -19,6 +19,7 @@ import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.NettyTransport;
+import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.Schema;
@@ -71,7 +72,7 @@ class ParkedFetchRaceTest {
     @TempDir
     Path directory;
 
-    private final long seed = Long.getLong("tidemark.seed", System.nanoTime());
+    private final long seed = TestSeed.get();
     private final Semaphore read = new Semaphore(0);
     private volatile boolean isOver;
 

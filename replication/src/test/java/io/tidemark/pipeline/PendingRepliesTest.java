@@ -2,6 +2,7 @@ package io.tidemark.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.watchdog.TestSeed;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +22,7 @@ class PendingRepliesTest {
     // Mostly appended at the end, sometimes a repeated request in the middle, taken from the front or the middle.
     @Test
     void shouldKeepRequestsInTheOrderOfTheirEnds() {
-        long seed = System.nanoTime();
-        System.out.println("seed=" + seed + "; to replay, set the seed in PendingRepliesTest");
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         try (LaneCluster cluster = new LaneCluster(directory, 1)) {
             LaneClient client = cluster.client();

@@ -19,6 +19,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
+import io.tidemark.watchdog.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -246,8 +247,7 @@ class MemberChangesTest {
     @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
     void shouldKeepEveryWriteThroughInterruptedReplacements() throws Exception {
         int rounds = Integer.getInteger("tidemark.zk.replacements", 20);
-        long seed = Long.getLong("tidemark.seed", System.nanoTime());
-        System.out.println("replay with -Dtidemark.seed=" + seed);
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         try (TestEnsemble ensemble = new TestEnsemble(root, 3 + rounds, PLAIN)) {
             List<Integer> current = new ArrayList<>(List.of(1, 2, 3));
