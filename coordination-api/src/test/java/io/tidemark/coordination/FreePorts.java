@@ -1,22 +1,16 @@
 package io.tidemark.coordination;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Ports of the loopback address for servers that tests start. They lie below the range that the kernel gives to
  * outgoing connections: a port of that range may be taken, while its server is down, by clients that try to reach it.
  * Each process has a block of ports to itself, so that no other test takes a port between the moment in which it was
- * found free and the start of its server. Any thread.
+ * found free and the start of its server. A process claims its block by listening on the block's first port, as the
+ * demo and the benchmarks do. Any thread.
  */
 public final class FreePorts {
     private static final int FIRST_PORT = 15_000;
@@ -24,15 +18,13 @@ public final class FreePorts {
     private static final int BLOCKS = 34;
     private static final FreePorts OF_THIS_PROCESS = claim();
 
-    private final int firstPort;
     /** Holds the block until the process ends. */
-    private final FileLock lock;
+    private final ServerSocket claim;
 
     private int given;
 
-    private FreePorts(int firstPort, FileLock lock) {
-        this.firstPort = firstPort;
-        this.lock = lock;
+    private FreePorts(ServerSocket claim) {
+        this.claim = claim;
     }
 
     /** {@return a port on which nothing listens; not given again before all others of this process were} */
@@ -40,42 +32,29 @@ public final class FreePorts {
         return OF_THIS_PROCESS.find();
     }
 
+    /** The search starts at the process id, so that a run seldom gets the ports of the previous one. */
     private static FreePorts claim() {
-        Path directory = Path.of(System.getProperty("java.io.tmpdir"));
-        for (int block = 0; block < BLOCKS; block++) {
-            int firstPort = FIRST_PORT + block * BLOCK_PORTS;
-            FileLock lock = tryLock(directory.resolve("tidemark-test-ports-" + firstPort + ".lock"));
-            if (lock != null) {
-                return new FreePorts(firstPort, lock);
+        long pid = ProcessHandle.current().pid();
+        IOException last = null;
+        for (int tried = 0; tried < BLOCKS; tried++) {
+            int first = FIRST_PORT + Math.floorMod(pid + tried, BLOCKS) * BLOCK_PORTS;
+            try {
+                return new FreePorts(new ServerSocket(first, 1, InetAddress.getLoopbackAddress()));
+            } catch (IOException taken) {
+                last = taken;
             }
         }
-        throw new AssertionError("every block of ports is taken: directory=" + directory + ", blocks=" + BLOCKS);
-    }
-
-    private static @Nullable FileLock tryLock(Path file) {
-        try {
-            FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-            FileLock lock = channel.tryLock();
-            if (lock == null) {
-                channel.close();
-            }
-            return lock;
-        } catch (OverlappingFileLockException claimedHere) {
-            // By this class in another class loader.
-            return null;
-        } catch (IOException failed) {
-            throw new UncheckedIOException("ports cannot be claimed: file=" + file, failed);
-        }
+        throw new AssertionError("every block of ports is taken: from=" + FIRST_PORT + ", blocks=" + BLOCKS, last);
     }
 
     private synchronized int find() {
-        for (int tried = 0; tried < BLOCK_PORTS; tried++) {
-            int port = firstPort + given++ % BLOCK_PORTS;
+        for (int tried = 1; tried < BLOCK_PORTS; tried++) {
+            int port = claim.getLocalPort() + 1 + given++ % (BLOCK_PORTS - 1);
             if (isFree(port)) {
                 return port;
             }
         }
-        throw new AssertionError("no free port: from=" + firstPort + ", count=" + BLOCK_PORTS + ", lock=" + lock);
+        throw new AssertionError("no free port: from=" + claim.getLocalPort() + ", count=" + BLOCK_PORTS);
     }
 
     private static boolean isFree(int port) {

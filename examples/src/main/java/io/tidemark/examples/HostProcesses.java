@@ -7,11 +7,12 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
 /**
@@ -23,13 +24,17 @@ final class HostProcesses implements AutoCloseable {
 
     private final Path directory = Files.createTempDirectory("tidemark-inventory");
     private final Map<Integer, Process> processes = new ConcurrentHashMap<>();
+    private final List<ServerSocket> claims = new ArrayList<>();
     private final String coordination;
 
     /** A paused process would not notice that its parent has ended. */
     private final Thread onExit = new Thread(this::killAll);
 
+    /** Starts no host yet. The hosts will run ZooKeeper themselves. */
     HostProcesses() throws IOException {
-        this(ensemble(freePorts(3 * COUNT)));
+        int port = claimPorts(3 * COUNT);
+        coordination = "zk+embedded://127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d/shop".formatted(port, port + 3, port + 6);
+        Runtime.getRuntime().addShutdownHook(onExit);
     }
 
     HostProcesses(String coordination) throws IOException {
@@ -37,16 +42,19 @@ final class HostProcesses implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(onExit);
     }
 
-    private static String ensemble(int port) {
-        return "zk+embedded://127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d/shop".formatted(port, port + 3, port + 6);
-    }
-
-    /** Searches below the ports that the system gives to outgoing connections. */
-    private static int freePorts(int count) throws IOException {
-        for (int attempt = 0; attempt < 100; attempt++) {
-            int first = ThreadLocalRandom.current().nextInt(32_000, 32_750);
-            if (IntStream.range(first, first + count).allMatch(HostProcesses::isFree)) {
-                return first;
+    /**
+     * Returns the first of that many free ports, below those that the system gives to outgoing connections. Listens on
+     * the port before them, so that another run does not take them while a host is down.
+     */
+    private int claimPorts(int count) throws IOException {
+        for (int port = 32_000; port + count < 32_750; port += count + 1) {
+            try {
+                claims.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
+            } catch (IOException claimed) {
+                continue;
+            }
+            if (IntStream.rangeClosed(port + 1, port + count).allMatch(HostProcesses::isFree)) {
+                return port + 1;
             }
         }
         throw new IOException("no free ports from 32000 to 32750: count=" + count);
@@ -138,8 +146,11 @@ final class HostProcesses implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         Runtime.getRuntime().removeShutdownHook(onExit);
         killAll();
+        for (ServerSocket claim : claims) {
+            claim.close();
+        }
     }
 }

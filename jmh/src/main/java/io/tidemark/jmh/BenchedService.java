@@ -4,11 +4,10 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.jmh.cluster.LoopbackPorts;
 import io.tidemark.jmh.cluster.LoopbackZooKeeper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -108,9 +107,10 @@ abstract class BenchedService implements AutoCloseable {
 
         Etcd(Path directory) {
             super(directory);
-            port = freePort();
+            int[] ports = LoopbackPorts.take(2);
+            port = ports[0];
             String client = "http://127.0.0.1:" + port;
-            String peer = "http://127.0.0.1:" + freePort();
+            String peer = "http://127.0.0.1:" + ports[1];
             ProcessBuilder builder = new ProcessBuilder(List.of(
                     "etcd",
                     "--data-dir",
@@ -131,14 +131,6 @@ abstract class BenchedService implements AutoCloseable {
                 process = builder.start();
             } catch (IOException failed) {
                 throw new UncheckedIOException("etcd cannot be started; install Debian's etcd-server", failed);
-            }
-        }
-
-        private static int freePort() {
-            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException failed) {
-                throw new UncheckedIOException("no free port", failed);
             }
         }
 

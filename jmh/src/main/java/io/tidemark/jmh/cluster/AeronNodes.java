@@ -54,7 +54,7 @@ final class AeronNodes implements RunningCluster {
 
     AeronNodes(Path directory) throws IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> IoUtil.delete(new File(sharedMemory), true)));
-        List<String> endpoints = Arrays.stream(Startup.freePorts(Startup.NODES * PORTS_PER_NODE))
+        List<String> endpoints = Arrays.stream(LoopbackPorts.take(Startup.NODES * PORTS_PER_NODE))
                 .mapToObj(port -> Startup.HOST + ":" + port)
                 .toList();
         String members = IntStream.range(0, Startup.NODES)

@@ -41,7 +41,7 @@ final class JraftCluster implements RunningCluster {
         // Bolt fails requests above this mark, and the replicator then pauses.
         System.setProperty("bolt.channel_write_buf_high_water_mark", Integer.toString(64 << 20));
         RpcFactoryHelper.rpcFactory().ensurePipeline();
-        for (int port : Startup.freePorts(Startup.NODES)) {
+        for (int port : LoopbackPorts.take(Startup.NODES)) {
             PeerId peer = new PeerId(Startup.HOST, port);
             // JRaft's own factory would listen on every interface.
             BoltRpcServer server = new BoltRpcServer(new RpcServer(Startup.HOST, port, true));

@@ -1,7 +1,6 @@
 package io.tidemark.jmh.cluster;
 
 import java.io.File;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -12,9 +11,9 @@ final class Site {
     /** One for each broker, and one for Kafka's controller. */
     private final int[] ports;
 
-    Site(Path directory) throws IOException {
+    Site(Path directory) {
         this.directory = directory;
-        ports = Startup.freePorts(Startup.NODES + 1);
+        ports = LoopbackPorts.take(Startup.NODES + 1);
     }
 
     Path directory() {

@@ -14,7 +14,6 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
-import io.tidemark.tools.system.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -25,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -82,9 +80,8 @@ final class PackagingIT {
     }
 
     private static void startEtcd() {
-        Random random = new Random();
-        etcd = "127.0.0.1:" + Ports.findFree(random);
-        String peer = "http://127.0.0.1:" + Ports.findFree(random);
+        etcd = "127.0.0.1:" + FreePorts.next();
+        String peer = "http://127.0.0.1:" + FreePorts.next();
         List<String> command = List.of(
                 "etcd",
                 "--data-dir=" + directory.resolve("etcd"),

@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -34,8 +33,7 @@ abstract class BrokerProcessesCase {
     private final Map<Integer, ChildProcess> brokers = new TreeMap<>();
 
     /** Three native ports, then three Kafka ports. */
-    private final int[] ports = IntStream.generate(() -> Ports.findFree(new Random()))
-            .distinct()
+    private final int[] ports = IntStream.generate(Ports::findFree)
             .limit(6)
             .toArray();
 

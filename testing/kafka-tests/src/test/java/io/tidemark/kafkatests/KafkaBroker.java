@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Properties;
-import java.util.Random;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
@@ -20,8 +19,7 @@ record KafkaBroker(String address, ChildProcess.Command command) {
 
     /** Writes the configuration file. The caller starts the command. */
     static KafkaBroker configure(Path directory, Properties settings) throws IOException {
-        List<String> addresses = IntStream.generate(() -> Ports.findFree(new Random()))
-                .distinct()
+        List<String> addresses = IntStream.generate(Ports::findFree)
                 .limit(2)
                 .mapToObj(port -> "127.0.0.1:" + port)
                 .toList();

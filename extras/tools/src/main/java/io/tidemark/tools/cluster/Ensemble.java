@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -49,12 +48,10 @@ public final class Ensemble {
     public Ensemble(Backend backend, Launcher launcher, int size, String... flags) {
         this.backend = backend;
         this.launcher = launcher;
-        // Independent of any seed, so that two runs can share a seed and a machine.
-        Random random = new Random(Machine.nanoTime());
         String program = backend == Backend.ZK ? "zookeeper" : "etcd";
         for (int id = 1; id <= size; id++) {
             String name = size == 1 ? program : program + "-" + id;
-            members.add(new Member(id, name, Ports.findFree(random), Ports.findFree(random), Ports.findFree(random)));
+            members.add(new Member(id, name, Ports.findFree(), Ports.findFree(), Ports.findFree()));
         }
         servers = members.stream()
                 .map(member -> backend == Backend.ZK ? zooKeeper(member, flags) : etcd(member, flags))

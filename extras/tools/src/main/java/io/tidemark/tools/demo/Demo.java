@@ -21,7 +21,6 @@ final class Demo {
     private final Class<?> mainClass;
     private final Terminal terminal;
     private final ProgressPrinter printer;
-    private final RandomGenerator random;
     private final String runId;
     private final SendLedger sent;
     private final Optional<StoreSwap> swap;
@@ -31,7 +30,6 @@ final class Demo {
         this.options = options;
         this.terminal = terminal;
         this.printer = new ProgressPrinter(terminal);
-        this.random = random;
         this.runId = String.format("%08x", random.nextInt());
         this.sent = new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
         this.swap = options.swap()
@@ -58,7 +56,7 @@ final class Demo {
 
     private Cluster openCluster(Path directory) {
         if (options.coordination().equals("local")) {
-            return new LocalCluster(directory, options.brokers(), random, printer);
+            return new LocalCluster(directory, options.brokers(), printer);
         }
         CoordinationService service = switch (options.coordination()) {
             case "zk" -> CoordinationService.managed(false, printer);
@@ -69,7 +67,7 @@ final class Demo {
                 options.embedded() ? EmbeddedWorkload.subcommand(directory, runId, options) : List.of("broker");
         return new ProcessCluster(
                 Launcher.of(directory, mainClass),
-                Ports.forBrokers(options.brokers(), random),
+                Ports.forBrokers(options.brokers()),
                 swap.isPresent() ? swap.get() : service,
                 printer,
                 subcommand);

@@ -2,11 +2,9 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.UnitOptions;
-import io.tidemark.tools.system.Machine;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.random.RandomGeneratorFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -87,7 +85,6 @@ public final class DrillCommand extends Subcommand implements Callable<Integer> 
         boolean isGood = new FailoverDrill(
                         options,
                         terminal(),
-                        RandomGeneratorFactory.of("L64X128MixRandom").create(Machine.nanoTime()),
                         mainClass)
                 .run();
         return isGood ? 0 : 1;

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.random.RandomGenerator;
 
 /**
  * Repeatedly kills a leader's process and measures the time until all its partitions have a new leader in the
@@ -38,7 +37,6 @@ final class FailoverDrill {
     private final Class<?> mainClass;
     private final Terminal terminal;
     private final ProgressPrinter printer;
-    private final RandomGenerator random;
 
     /**
      * The options of {@link DrillCommand}.
@@ -49,12 +47,11 @@ final class FailoverDrill {
 
     private record Sample(boolean isController, int partitions, long lastNs, CoordinationCost cost) {}
 
-    FailoverDrill(Options options, Terminal terminal, RandomGenerator random, Class<?> mainClass) {
+    FailoverDrill(Options options, Terminal terminal, Class<?> mainClass) {
         this.mainClass = mainClass;
         this.options = options;
         this.terminal = terminal;
         this.printer = new ProgressPrinter(terminal);
-        this.random = random;
     }
 
     /** Returns true if the p95 failover time and the coordination request counts are within their limits. */
@@ -63,7 +60,7 @@ final class FailoverDrill {
         long ttlMs = options.sessionTtl().toMillis();
         Cluster cluster = new ProcessCluster(
                 Launcher.of(directory.path(), mainClass),
-                Ports.forBrokers(3, random),
+                Ports.forBrokers(3),
                 CoordinationService.managed(options.isEtcd(), printer),
                 printer,
                 List.of(

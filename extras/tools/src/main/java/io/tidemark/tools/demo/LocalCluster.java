@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.function.IntFunction;
-import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /** The demo's brokers in this process. A killed broker keeps its session until the TTL, as a dead process does. */
@@ -27,11 +26,11 @@ final class LocalCluster implements Cluster {
     private volatile boolean isDestroyed;
     private IntFunction<Map<String, String>> security = broker -> Map.of();
 
-    LocalCluster(Path directory, int count, RandomGenerator random, ProgressPrinter printer) {
+    LocalCluster(Path directory, int count, ProgressPrinter printer) {
         this.directory = directory;
         this.printer = printer;
         this.local = new LocalBrokers(directory);
-        this.ports = Ports.forBrokers(count, random);
+        this.ports = Ports.forBrokers(count);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.tidemark.tools.soak;
 
 import io.tidemark.fixture.LinkProxy;
-import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Ports;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -9,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
@@ -27,20 +25,17 @@ final class Network implements AutoCloseable {
     private final List<Direction> blocked = new CopyOnWriteArrayList<>();
     private final List<LinkProxy> proxies = new CopyOnWriteArrayList<>();
 
-    /** Independent of the run's seed, so that two runs can share a seed and a machine. */
-    private final Random random = new Random(Machine.nanoTime());
-
     /** The traffic from one node to another, whichever of them connected. */
     record Direction(int from, int to) {}
 
     /** Returns a free port that this run does not use yet. */
     int newPort() {
-        return Ports.findFree(random);
+        return Ports.findFree();
     }
 
     /** Returns the first of that many consecutive ports. */
     int newPorts(int count) {
-        return Ports.findFree(random, count);
+        return Ports.findFree(count);
     }
 
     LinkProxy proxyToBroker(int broker, int port) {

@@ -26,7 +26,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -38,7 +37,7 @@ final class MovingCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final Launcher launcher;
-    private final Map<Integer, Integer> ports = Ports.forBrokers(3, new Random(Machine.nanoTime()));
+    private final Map<Integer, Integer> ports = Ports.forBrokers(3);
     private final Map<Integer, Server> brokers = new TreeMap<>();
     private Ensemble current;
     private Ensemble other;

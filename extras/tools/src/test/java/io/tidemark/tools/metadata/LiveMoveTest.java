@@ -37,7 +37,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -207,7 +206,7 @@ class LiveMoveTest {
     @Test
     void shouldMoveTheLocalStoreOfABrokerProcess() {
         try (Launcher launcher = Launcher.of(root, Tidemark.class, "-Xmx128m", "-XX:TieredStopAtLevel=1")) {
-            int port = Ports.findFree(new Random());
+            int port = Ports.findFree();
             Server broker = launcher.broker(1, root.resolve("1"), "local:", port, List.of("broker"));
             broker.start();
             broker.awaitReady(Server.TIMEOUT);
