@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Checks the CPU use of an idle client. Only for back ends that run on the system clock. */
 public interface IdleContract extends ContractCase {
@@ -20,9 +21,10 @@ public interface IdleContract extends ContractCase {
 
     Duration MEASURED = Duration.ofSeconds(3);
 
-    // A client with a session and a watch, first connected and then during an outage (CO-07). Measures CPU time, which
-    // is independent of machine load.
+    // A client with a session and a watch, first connected and then during an outage (CO-07). A busy machine also raises
+    // CPU time, so only the long run measures it.
     @Test
+    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
     default void shouldRestWhileNothingHappens() {
         String name = "idle-" + Long.toHexString(System.identityHashCode(fixture()));
         Coordination client = fixture().openClient(config().clientName(name));

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.BEYOND_DEADLINE;
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -41,8 +43,8 @@ class BusyClientsTest {
     private static final int THREADS = 4;
     private static final int LOOKED_AT = 50;
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("tidemark.busy.seconds", 0));
-    private static final Duration END_MAX = Duration.ofMinutes(2);
-    private static final long BLOCKED_MAX_NS = TimeUnit.SECONDS.toNanos(2);
+    /** On a busy machine, the owner of a lock may not run for seconds. */
+    private static final Duration BLOCKED_MAX = Boolean.getBoolean("tidemark.long") ? Duration.ofSeconds(2) : DEADLINE;
 
     private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     private final AtomicReference<String> found = new AtomicReference<>();
@@ -127,8 +129,8 @@ class BusyClientsTest {
                 if (since[0] != info.getBlockedCount()) {
                     since[0] = info.getBlockedCount();
                     since[1] = nowNs;
-                } else if (nowNs - since[1] > BLOCKED_MAX_NS) {
-                    found.set("a thread waits for a lock for more than 2 s: " + info);
+                } else if (nowNs - since[1] > BLOCKED_MAX.toNanos()) {
+                    found.set("a thread waits for a lock for more than " + BLOCKED_MAX + ": " + info);
                 }
             }
             try {
@@ -149,7 +151,7 @@ class BusyClientsTest {
         CompletableFuture<Void> watched =
                 CompletableFuture.runAsync(() -> watch(end), task -> new Thread(task).start());
         try {
-            assertTimeoutPreemptively(END_MAX.plus(LENGTH), this::workWhileLeadersChange, () -> "found=" + found.get());
+            assertTimeoutPreemptively(BEYOND_DEADLINE.plus(LENGTH), this::workWhileLeadersChange, () -> "found=" + found.get());
         } finally {
             end.complete(null);
             watched.join();

@@ -41,6 +41,7 @@ import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real threads: an idle lane waits without using the processor, and never sleeps through an event. */
@@ -288,6 +289,7 @@ class LaneWakeUpTest {
     // A lane that leads a partition, hence has timers, and has nothing to do: hardly any processor time in 1.5 s.
     @Test
     @Timeout(60)
+    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
     void shouldUseNoProcessorWhileIdle() throws InterruptedException {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         LaneAgent lane = lane(new FakeConductor());

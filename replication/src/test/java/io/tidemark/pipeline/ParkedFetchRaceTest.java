@@ -312,8 +312,6 @@ class ParkedFetchRaceTest {
     @EnumSource(names = {"REPLICATED", "FSYNCED"})
     @Timeout(60)
     void shouldReplyToEachParkedFetchOnceAndInTime(Durability durability) throws Exception {
-        System.out.println("ParkedFetchRaceTest: seed=" + seed + "; to replay: mvn -pl replication -am test"
-                + " -Dtest=ParkedFetchRaceTest -Dsurefire.failIfNoSpecifiedTests=false -Dtidemark.seed=" + seed);
         ExecutorService executor = Executors.newFixedThreadPool(READERS);
         try (Node leader = new Node(1);
                 Node follower = new Node(2);
