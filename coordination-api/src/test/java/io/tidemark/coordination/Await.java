@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 
 /** Waits for conditions and results, with a deadline. */
 public final class Await {
-    /** Generous, because only a failing test reaches it. */
-    public static final Duration DEADLINE = Duration.ofSeconds(30);
+    /** Generous, because only a failing test reaches it. The property {@code test.deadline.seconds} sets it. */
+    public static final Duration DEADLINE = Duration.ofSeconds(Long.getLong("test.deadline.seconds", 120));
 
     private static final long POLL_NS = Duration.ofMillis(1).toNanos();
 

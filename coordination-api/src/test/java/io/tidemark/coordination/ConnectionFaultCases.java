@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Connection faults between a client and one real server, shared by the ZooKeeper and etcd back ends. */
-@Timeout(180)
+@Timeout(300)
 public abstract class ConnectionFaultCases {
     protected static final Duration TTL = Duration.ofSeconds(5);
     protected static final Key KEY = Key.of("/key");
@@ -50,7 +50,7 @@ public abstract class ConnectionFaultCases {
     public void open() {
         port = startServer(directory);
         proxy = TcpProxy.to(port);
-        direct = Coordinations.open(uri(port), config("direct", Duration.ofSeconds(20)));
+        direct = Coordinations.open(uri(port), config("direct", Await.DEADLINE));
         proxied = Coordinations.open(uri(proxy.port()), config("proxied", proxiedTimeout));
         // Load the client library now: in a cold JVM that can exceed the short timeout of the proxied client.
         assertFalse(isPresent(KEY));
@@ -129,7 +129,7 @@ public abstract class ConnectionFaultCases {
     @Test
     public void shouldRepeatReadWhenConnectionBreaks() {
         committed(direct.commit(create(KEY)));
-        try (Coordination patient = Coordinations.open(uri(proxy.port()), config("patient", Duration.ofSeconds(30)))) {
+        try (Coordination patient = Coordinations.open(uri(proxy.port()), config("patient", Await.DEADLINE))) {
             assertTrue(Await.value(patient.get(KEY, ReadMode.LOCAL)).isPresent());
             proxy.holdReplies();
             CompletionStage<Optional<Entry>> read = patient.get(KEY, ReadMode.LINEARIZABLE);

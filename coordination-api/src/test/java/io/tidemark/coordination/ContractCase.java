@@ -13,12 +13,12 @@ public interface ContractCase {
     /** The fixture of the running test. */
     CoordinationFixture fixture();
 
-    /** The default configuration on the fixture's clock. */
+    /** A configuration on the fixture's clock, whose calls time out before {@link Await#DEADLINE} but not soon. */
     default CoordinationConfig.Builder config() {
-        return CoordinationConfig.builder().nanoClock(fixture()::nowNs);
+        return CoordinationConfig.builder().nanoClock(fixture()::nowNs).operationTimeout(Await.DEADLINE.dividedBy(2));
     }
 
-    /** One more client with the default configuration. */
+    /** One more client with {@link #config}. */
     default Coordination openClient() {
         return fixture().openClient(config());
     }

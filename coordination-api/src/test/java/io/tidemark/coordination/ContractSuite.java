@@ -7,7 +7,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 
 /** Opens a {@link CoordinationFixture} for each case of the contract. */
-@Timeout(120)
+@Timeout(300)
 public abstract class ContractSuite implements ContractCase {
     private @Nullable CoordinationFixture fixture;
 

@@ -90,7 +90,7 @@ public abstract class EnsembleContract {
                 return Await.value(stage);
             }
             CoordinationException failed = Await.failure(CoordinationException.class, stage);
-            if (System.nanoTime() - beganNs > Await.DEADLINE.multipliedBy(2).toNanos()) {
+            if (System.nanoTime() - beganNs > Await.DEADLINE.toNanos()) {
                 throw new AssertionError("the service does not come back", failed);
             }
         }

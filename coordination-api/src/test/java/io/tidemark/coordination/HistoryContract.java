@@ -1,6 +1,5 @@
 package io.tidemark.coordination;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -23,7 +22,7 @@ interface HistoryContract extends ContractCase {
         History history = new History();
         List<CompletableFuture<Boolean>> workers = new ArrayList<>();
         for (int i = 0; i < HISTORY_CLIENTS; i++) {
-            Coordination client = fixture().openClient(config().operationTimeout(Duration.ofSeconds(25)));
+            Coordination client = fixture().openClient(config());
             HistoryClient worker = new HistoryClient(client, history, random.split(), "client-" + i);
             CompletableFuture<Boolean> done = new CompletableFuture<>();
             workers.add(done);

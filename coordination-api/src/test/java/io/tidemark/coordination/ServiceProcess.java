@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * servers of all back ends. Not thread-safe.
  */
 public final class ServiceProcess implements AutoCloseable {
-    private static final Duration DEADLINE = Duration.ofSeconds(90);
+    private static final Duration DEADLINE = Await.DEADLINE;
     private static final String GUARD = "exec 3<&0; pid=$1; shift; \"$@\" & child=$!; echo $child > \"$pid\";"
             + " (cat > /dev/null; kill -9 $child) <&3 & wait $child";
 

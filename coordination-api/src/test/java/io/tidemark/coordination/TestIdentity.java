@@ -78,7 +78,7 @@ public record TestIdentity(Path folder, String name) {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            if (!process.waitFor(60, TimeUnit.SECONDS) || process.exitValue() != 0) {
+            if (!process.waitFor(Await.DEADLINE.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
                 throw new AssertionError("keytool failed: output=" + Files.readString(log));
             }
         } catch (InterruptedException interrupted) {

@@ -1,5 +1,6 @@
 package io.tidemark.examples;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.broker.BrokerState;
@@ -15,10 +16,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Runs each example through its broker failure. */
-@Timeout(120)
 final class ExamplesTest {
     private ExampleCluster cluster;
     private Client client;
@@ -73,7 +72,7 @@ final class ExamplesTest {
         try (Consumer consumer = client.consumer()) {
             consumer.assign(ReplicatedMap.TOPIC);
             // The first record that compaction keeps is the last price of pears.
-            while (consumer.poll(Duration.ofSeconds(60)).get(0).offset() < 199) {
+            while (consumer.poll(DEADLINE).get(0).offset() < 199) {
                 consumer.seekToEnd();
                 assertEquals(List.of(), consumer.poll(Duration.ofMillis(100)));
                 consumer.seekToBeginning();

@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.RemoteLog;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the example, which checks the restored log itself. */
-@Timeout(180)
 final class LogRescueTest {
     @Test
     void shouldRestoreTheLogOfAKilledWriter(@TempDir Path root) throws Exception {

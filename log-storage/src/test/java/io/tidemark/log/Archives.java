@@ -3,22 +3,21 @@ package io.tidemark.log;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.fake.MemoryObjectStore;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.function.Executable;
 
 /** Writes and checks logs with an archive. A record's value and timestamp follow from its offset. */
 final class Archives {
-    static final Duration WAIT = Duration.ofSeconds(30);
+    static final Duration WAIT = TestDeadline.DEADLINE;
 
     /** Checks retention often, so that local segments go soon after their upload. */
     static final LogStoreConfig EAGER =
@@ -89,12 +88,8 @@ final class Archives {
                 .toList();
     }
 
-    /** The test's timeout ends the wait. */
     static void await(BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            assertFalse(Thread.currentThread().isInterrupted(), "the condition did not come true");
-            LockSupport.parkNanos(1_000_000);
-        }
+        TestDeadline.await("the state of the archive", condition);
     }
 
     static <T extends Throwable> T assertFails(Class<T> type, String part, Executable call) {

@@ -22,11 +22,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Flushing by unflushed bytes, and what continues while its fsync is in flight. */
-@Timeout(120)
 @Tag("windows")
 class BackgroundFlushTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +34,6 @@ class FlushInFlightTest {
             .batchBytesMax(1024)
             .indexIntervalBytes(200)
             .build();
-    private static final long DEADLINE_NS = TimeUnit.SECONDS.toNanos(30);
     private static final int RECORDS = 5;
 
     @TempDir
@@ -99,7 +98,7 @@ class FlushInFlightTest {
         thread.start();
         final long beganNs = System.nanoTime();
         while (thread.getState() == Thread.State.RUNNABLE || thread.getState() == Thread.State.NEW) {
-            assertTrue(System.nanoTime() - beganNs < DEADLINE_NS, "the other thread neither ends nor waits");
+            assertTrue(System.nanoTime() - beganNs < DEADLINE.toNanos(), "the other thread neither ends nor waits");
             LockSupport.parkNanos(20_000);
         }
         return thread;

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A JVM of its own, which may die without taking the tests along. */
 final class ForkedJvm implements AutoCloseable {
-    private static final int DEADLINE_S = 120;
-
     private final Process process;
     private final BufferedReader output;
     private final StringBuilder read = new StringBuilder();
@@ -72,7 +71,7 @@ final class ForkedJvm implements AutoCloseable {
         while (line != null) {
             line = readLine();
         }
-        assertTrue(process.waitFor(DEADLINE_S, TimeUnit.SECONDS), () -> "does not end:\n" + read);
+        assertTrue(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS), () -> "does not end:\n" + read);
         try (Stream<Path> files = Files.list(errors)) {
             final List<Path> reports =
                     files.filter(file -> file.toString().contains("hs_err_")).toList();
@@ -86,7 +85,7 @@ final class ForkedJvm implements AutoCloseable {
     void kill() throws InterruptedException {
         // By the handle, because the process object would throw away what was written and not read yet.
         process.toHandle().destroyForcibly();
-        assertTrue(process.waitFor(DEADLINE_S, TimeUnit.SECONDS));
+        assertTrue(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS));
     }
 
     /** Returns the output so far. */

@@ -27,11 +27,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Concurrent flush calls share fsyncs, and none returns before its records are durable. */
-@Timeout(120)
 @Tag("windows")
 class GroupCommitTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

@@ -22,13 +22,11 @@ import java.util.concurrent.FutureTask;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which bytes a tail verifies, and that neither a stale cursor nor a disk error ends the JVM. */
-@Timeout(120)
 class InPlaceReadTest {
     private static final LogConfig CONFIG =
             LogConfig.builder().segmentBytes(4 << 20).build();

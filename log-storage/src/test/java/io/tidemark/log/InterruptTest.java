@@ -16,11 +16,9 @@ import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Interrupts on real files: every call completes and the store stops cleanly. */
-@Timeout(120)
 class InterruptTest {
     private static final LogConfig CONFIG =
             LogConfig.builder().segmentBytes(1 << 20).build();

@@ -15,12 +15,10 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A null or extreme argument works, or fails that call alone. */
-@Timeout(120)
 @SuppressWarnings("NullAway")
 class LogArgumentsTest {
     private static final Duration FOREVER = ChronoUnit.FOREVER.getDuration();

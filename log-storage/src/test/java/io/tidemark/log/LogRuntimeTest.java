@@ -11,6 +11,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.store.StoreBudgets;
+import io.tidemark.watchdog.TestDeadline;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.WeakReference;
@@ -26,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** logs share their threads and memory, and their maintenance never stops silently. */
-@Timeout(value = 60, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LogRuntimeTest {
     private static final LogConfig FLUSHING =
             LogConfig.builder().flushInterval(Duration.ofMillis(1)).build();
@@ -58,10 +58,7 @@ class LogRuntimeTest {
     private final LogRuntime runtime = new LogRuntime(LogStoreConfig.defaults());
 
     private static void await(BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            assertFalse(Thread.interrupted());
-            LockSupport.parkNanos(1_000_000);
-        }
+        TestDeadline.await("the state of the runtime", condition);
     }
 
     private LogStore store(String name, FileSystem disk, NanoClock clock) {

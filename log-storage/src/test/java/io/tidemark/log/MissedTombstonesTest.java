@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -211,7 +212,7 @@ class MissedTombstonesTest {
             }
             final String bookmark = early.bookmark();
             delete("a");
-            assertThrows(MissedTombstonesException.class, () -> early.next(Duration.ofSeconds(30)));
+            assertThrows(MissedTombstonesException.class, () -> early.next(DEADLINE));
             assertThrows(
                     MissedTombstonesException.class,
                     () -> files.resume(bookmark).advance());

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -113,7 +114,7 @@ class ReadOnlyProcessTest {
         long next = from;
         try (ReadOnlyTail tail = reader.tail(from)) {
             while (next < to) {
-                final LogRecord record = tail.next(Duration.ofMinutes(2)).orElseThrow();
+                final LogRecord record = tail.next(DEADLINE).orElseThrow();
                 final long required = workload == Workload.COMPACT ? (next + 9) / 10 * 10 : next;
                 assertTrue(record.offset() >= next && record.offset() <= required, "next=" + next + ", " + record);
                 assertArrayEquals(valueAt(record.offset()), record.value());

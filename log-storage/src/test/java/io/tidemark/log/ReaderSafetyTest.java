@@ -27,13 +27,11 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cases that {@link ReaderModelTest} cannot reach: races, waiting, memory and replaced files. */
-@Timeout(120)
 @Tag("windows")
 @Tag("windows-long")
 class ReaderSafetyTest {

@@ -1,5 +1,7 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -11,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -201,7 +202,7 @@ final class RealDiskMain {
     private static void await(String what, BooleanSupplier condition) {
         final long startNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            require(System.nanoTime() - startNs < TimeUnit.SECONDS.toNanos(100), "not in time: " + what);
+            require(System.nanoTime() - startNs < DEADLINE.toNanos(), "not in time: " + what);
             Thread.onSpinWait();
         }
     }

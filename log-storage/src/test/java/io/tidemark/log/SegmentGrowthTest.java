@@ -13,6 +13,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @DisabledOnOs(OS.WINDOWS)
 class SegmentGrowthTest {
     private static final int MIB = 1 << 20;
-    private static final Duration WAIT = Duration.ofMinutes(1);
+    private static final Duration WAIT = TestDeadline.DEADLINE;
 
     @TempDir(factory = MemoryDisk.class)
     Path root;

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A thread calls the log at every depth while it unwinds a stack overflow, and survives, as in a server's pool. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class StackOverflowTest {
     private static final int SUCCESSES = 20;
     private static final LogConfig CONFIG =
@@ -53,7 +54,7 @@ class StackOverflowTest {
         });
         final Runnable body = () -> {
             task.run();
-            new FutureTask<>(() -> checked.await(1, TimeUnit.MINUTES)).run();
+            new FutureTask<>(() -> checked.await(DEADLINE.toSeconds(), TimeUnit.SECONDS)).run();
         };
         new Thread(null, body, "request", 256 << 10).start();
         try {

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -141,12 +142,12 @@ class UnusualDirectoriesTest {
                     final List<Future<Integer>> found = new ArrayList<>();
                     for (int i = 0; i < readers; i++) {
                         found.add(threads.submit(() -> {
-                            barrier.await(60, TimeUnit.SECONDS);
+                            barrier.await(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                             return TestBatches.records(log, 0).size();
                         }));
                     }
                     final Future<Long> appended = threads.submit(() -> {
-                        barrier.await(60, TimeUnit.SECONDS);
+                        barrier.await(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                         for (int i = 0; i < appends; i++) {
                             TestBatches.append(log, 0, "more-" + i + "-" + "w".repeat(300));
                         }
@@ -154,10 +155,10 @@ class UnusualDirectoriesTest {
                         return log.logEndOffset();
                     });
                     for (final Future<Integer> each : found) {
-                        final int count = each.get(60, TimeUnit.SECONDS);
+                        final int count = each.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                         assertTrue(count >= 60 && count <= 60 + appends, "count=" + count);
                     }
-                    assertEquals(60 + appends, appended.get(60, TimeUnit.SECONDS));
+                    assertEquals(60 + appends, appended.get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
                     for (long offset = 0; offset < 60 + appends; offset++) {
                         assertEquals(offset, log.read(offset, 1).get(0).offset());
                     }

@@ -17,11 +17,9 @@ import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("windows")
-@Timeout(120)
 class WaitingAppendTest {
     private static final int LIMIT = 10_000;
     /** What a batch adds to a value of about the limit's size. */

@@ -11,11 +11,9 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The address that a broker publishes. */
-@Timeout(120)
 class AdvertisedAddressTest {
     @Test
     void shouldRegisterTheAdvertisedPortAndServeEmbeddedClients(@TempDir Path directory) throws IOException {

@@ -1,10 +1,10 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.conductor.FirstFailure;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -15,8 +15,6 @@ import org.junit.jupiter.api.Test;
 
 /** every failure of an agent thread is reported, and the agent is closed. */
 class AgentThreadTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final CountDownLatch cycles = new CountDownLatch(3);
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -56,8 +54,8 @@ class AgentThreadTest {
     // An Error is reported; a requested stop is not.
     @Test
     void shouldContinueAfterAnErrorUntilItIsStopped() throws InterruptedException {
-        assertTrue(cycles.await(10, TimeUnit.SECONDS));
-        thread.stop(TIMEOUT);
+        assertTrue(cycles.await(DEADLINE.toSeconds(), TimeUnit.SECONDS));
+        thread.stop(DEADLINE);
         assertTrue(thread.hasEnded());
         assertEquals(List.of("injected", "closed"), events);
         assertEquals("the agent has failed: java.lang.OutOfMemoryError: injected", failure.text());
@@ -66,12 +64,12 @@ class AgentThreadTest {
     // The agent is busy all the time; it ends nevertheless, and is closed although the handler throws.
     @Test
     void shouldReportAnInterruptBeforeItClosesTheAgent() throws InterruptedException {
-        assertTrue(cycles.await(10, TimeUnit.SECONDS));
+        assertTrue(cycles.await(DEADLINE.toSeconds(), TimeUnit.SECONDS));
         Thread.getAllStackTraces().keySet().stream()
                 .filter(each -> each.getName().equals("agent"))
                 .forEach(Thread::interrupt);
-        assertTrue(closed.await(10, TimeUnit.SECONDS));
-        thread.stop(TIMEOUT);
+        assertTrue(closed.await(DEADLINE.toSeconds(), TimeUnit.SECONDS));
+        thread.stop(DEADLINE);
         assertEquals(
                 List.of(
                         "injected",

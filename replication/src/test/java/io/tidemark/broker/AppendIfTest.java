@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -22,7 +23,6 @@ import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.Compression;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -143,7 +143,7 @@ class AppendIfTest {
         try (Consumer consumer = client.consumer()) {
             consumer.assign("t");
             consumer.seekToBeginning();
-            return consumer.poll(Duration.ofSeconds(30)).get(0);
+            return consumer.poll(DEADLINE).get(0);
         }
     }
 }

@@ -20,6 +20,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.security.Principal;
 import io.tidemark.security.Right;
 import io.tidemark.security.SecurityConfig;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Denials as producers, consumers and admin clients see them. */
 class ClientAuthorizationTest {
-    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final Duration WAIT = TestDeadline.DEADLINE;
     private static final TopicPartition SECRET = new TopicPartition("secret", 0);
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 

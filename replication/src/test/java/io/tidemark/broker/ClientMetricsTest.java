@@ -12,6 +12,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The exact metrics of clients of a real broker. */
 class ClientMetricsTest {
-    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final Duration WAIT = TestDeadline.DEADLINE;
 
     @TempDir
     Path root;

@@ -16,6 +16,7 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -29,8 +30,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -43,14 +42,12 @@ final class Cluster implements AutoCloseable {
     static final Duration SHORT_TTL = Duration.ofSeconds(2);
 
     private static final Duration LAG_MAX = Duration.ofSeconds(30);
-    private static final long DEADLINE_NS = TimeUnit.SECONDS.toNanos(30);
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final LocalBrokers brokers;
     private final Coordination observer;
     private final Map<Integer, Socket> reservedPorts = new HashMap<>();
     private final Map<Integer, Long> abortedSessions = new HashMap<>();
-    private Duration sessionTtl = Duration.ofMinutes(1);
+    private Duration sessionTtl = TestDeadline.BEYOND_DEADLINE;
     private Duration operationTimeout = CoordinationConfig.defaults().operationTimeout();
     private Duration closeTimeout = Duration.ofSeconds(5);
     private int lanes = 1;
@@ -276,11 +273,7 @@ final class Cluster implements AutoCloseable {
 
     /** Waits for a condition. */
     static void await(String what, BooleanSupplier condition) {
-        long beganNs = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - beganNs < DEADLINE_NS, () -> "did not happen within 30 s: " + what);
-            LockSupport.parkNanos(LOOK_NS);
-        }
+        TestDeadline.await(what, condition);
     }
 
     @Override

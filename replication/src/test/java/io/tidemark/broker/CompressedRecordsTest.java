@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -23,7 +24,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -32,13 +32,11 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Headers and compressed batches, from a producer through real brokers to a consumer. */
-@Timeout(120)
 class CompressedRecordsTest {
     private static final int RECORDS = 300;
 
@@ -59,7 +57,7 @@ class CompressedRecordsTest {
         try (var consumer = client.consumer()) {
             consumer.assign("orders", 0);
             while (records.size() < count) {
-                List<ConsumedRecord> more = consumer.poll(Duration.ofSeconds(60));
+                List<ConsumedRecord> more = consumer.poll(DEADLINE);
                 assertTrue(!more.isEmpty(), "read=" + records.size());
                 records.addAll(more);
             }

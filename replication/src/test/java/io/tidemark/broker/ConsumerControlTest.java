@@ -56,7 +56,7 @@ class ConsumerControlTest extends ConsumerFixture {
         Consumer consumer = assigned(ConsumerConfig.builder().fetchMaxWait(Duration.ofMinutes(1)), P0);
         assertEquals(1, consumer.poll(WAIT, record -> consumer.seek(P0, 4)));
         assertEquals(4, consumer.position(P0));
-        assertEquals(1, consumer.poll(WAIT.dividedBy(2), record -> consumer.pause(List.of(P0))));
+        assertEquals(1, consumer.poll(Duration.ofSeconds(45), record -> consumer.pause(List.of(P0))));
         consumer.resume(List.of(P0));
         assertEquals(1, consumer.poll(WAIT, record -> consumer.wakeup()));
         assertThrows(WakeupException.class, () -> consumer.poll(WAIT));

@@ -10,6 +10,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,13 +18,11 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real broker and the topic "t", whose two partitions have ten records each, one second apart. */
-@Timeout(120)
 abstract class ConsumerFixture {
-    static final Duration WAIT = Duration.ofSeconds(60);
+    static final Duration WAIT = TestDeadline.DEADLINE;
     static final TopicPartition P0 = new TopicPartition("t", 0);
     static final TopicPartition P1 = new TopicPartition("t", 1);
     static final long FIRST_MS = 1_700_000_000_000L;
@@ -52,7 +51,7 @@ abstract class ConsumerFixture {
     /** Writes one batch. */
     void produce(TopicPartition to, int count) {
         try (Producer producer = client.producer(
-                ProducerConfig.builder().linger(Duration.ofSeconds(10)).build())) {
+                ProducerConfig.builder().linger(Duration.ofMinutes(1)).build())) {
             for (int i = 0; i < count; i++) {
                 producer.send(
                         new ProducerRecord(to.topic(), to.partition(), null, new byte[1])

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,7 +60,7 @@ class ControlledShutdownTest {
                     Cluster.await("whole again", () -> isWhole(cluster));
                 }
                 for (CompletableFuture<RecordPosition> future : sent) {
-                    future.get(60, TimeUnit.SECONDS);
+                    future.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                 }
                 for (int number = 0; number < sent.size(); number++) {
                     assertEquals(

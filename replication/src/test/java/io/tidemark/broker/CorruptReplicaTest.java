@@ -32,7 +32,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +39,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Corrupt segments on real brokers. {@code -Dtidemark.long=true} tries every kind in every situation. */
-@Timeout(120)
 final class CorruptReplicaTest {
     private static final String PROPERTY = "tidemark.long";
     private static final boolean ALL = Boolean.getBoolean(PROPERTY);

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
@@ -8,7 +9,6 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +84,7 @@ class DataPathAllocationTest {
             producer.send("orders", 0, null, value).join();
             int read = 0;
             while (read == 0) {
-                read = consumer.poll(Duration.ofSeconds(10), record -> {});
+                read = consumer.poll(DEADLINE, record -> {});
             }
         }
     }

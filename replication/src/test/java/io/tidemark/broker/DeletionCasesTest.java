@@ -18,11 +18,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Deletions while brokers die. R=3, minIsr=1, broker 1 is controller. */
-@Timeout(120)
 class DeletionCasesTest {
     @TempDir
     Path root;

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -51,7 +52,7 @@ class EarlyFailoverTest {
                 assertTrue(cluster.isAlive(before.leader()), "its registration has not ended");
                 Producer producer = client.producer();
                 producer.send(TOPIC, partition, null, "after".getBytes(StandardCharsets.UTF_8))
-                        .get(30, TimeUnit.SECONDS);
+                        .get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
             }
         }
     }

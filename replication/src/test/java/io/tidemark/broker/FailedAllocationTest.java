@@ -9,10 +9,8 @@ import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
 class FailedAllocationTest {
     @Test
     void shouldServeItsOnlyReplicaAgainAfterALaneRanOutOfMemory(@TempDir Path directory) throws Exception {

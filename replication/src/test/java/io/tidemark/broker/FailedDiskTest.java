@@ -11,10 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
 class FailedDiskTest {
     @Test
     void shouldHandOverWhenTheDiskOfAnIdleLeaderRejectsWrites(@TempDir Path root) throws IOException {

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -63,7 +64,7 @@ class FailoverTest {
 
                 send(producer, sent, RECORDS);
                 for (CompletableFuture<RecordPosition> future : sent) {
-                    future.get(60, TimeUnit.SECONDS);
+                    future.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                 }
                 if (victim != Victim.ALL) {
                     victims.forEach(cluster::start);

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -93,7 +94,7 @@ final class FuzzTarget implements AutoCloseable {
             current = socket;
             assertNotFailed();
             socket.setTcpNoDelay(true);
-            socket.setSoTimeout(30_000);
+            socket.setSoTimeout((int) DEADLINE.toMillis());
             // Without TIME_WAIT, long runs do not use up the ephemeral ports.
             socket.setSoLinger(true, 0);
             DataInputStream in = new DataInputStream(socket.getInputStream());

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.BEYOND_DEADLINE;
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -38,7 +40,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -48,7 +49,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Throws an error at the n-th step of each kind of a leader's threads, and again in its handler. The sessions outlast
  * the test, so a failover depends on the broker deregistering itself.
  */
-@Timeout(120)
 class InjectedErrorTest {
     private static final long FIRST_SEED = Long.getLong("tidemark.errors.seed", 1);
     private static final int SEEDS =
@@ -142,7 +142,7 @@ class InjectedErrorTest {
                         () -> cluster.read(MetadataKeys.brokerId(1)).isEmpty());
                 assertSame(error, broker.state().cause().orElseThrow());
                 assertEquals(List.of(), broker.leaderships());
-                assertEquals(Status.FAILED, lastStates.get(0).get(30, TimeUnit.SECONDS));
+                assertEquals(Status.FAILED, lastStates.get(0).get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
                 assertTrue(kind == Kind.HTTP || get(broker, "/health") == 503);
             }
             send(embedded).join();
@@ -165,13 +165,13 @@ class InjectedErrorTest {
             client.admin().createTopic("t", 1, 1);
             Producer producer = client.producer(ProducerConfig.builder()
                     .deliveryTimeout(Duration.ofMinutes(10))
-                    .linger(Duration.ofMinutes(1))
+                    .linger(BEYOND_DEADLINE)
                     .build());
             CompletableFuture<RecordPosition> waiting = send(producer);
 
             errors.arm("conductor", 1, error, 2);
 
-            assertThrows(ExecutionException.class, () -> waiting.get(30, TimeUnit.SECONDS));
+            assertThrows(ExecutionException.class, () -> waiting.get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
             assertSame(
                     error,
                     assertThrows(IllegalStateException.class, broker::client).getCause());

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.BEYOND_DEADLINE;
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -37,11 +39,9 @@ import java.util.concurrent.CompletionException;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-@Timeout(120)
 class LoginTest {
     private static final String PASSWORD = "öpen-sesame";
     private static final String OTHER_PASSWORD = "other-sesame";
@@ -145,7 +145,7 @@ class LoginTest {
 
     @Test
     void shouldLimitFramesDuringTheLogin() throws IOException {
-        cluster.start(1, config -> config.security(required().build()).handshakeTimeout(Duration.ofMinutes(1)));
+        cluster.start(1, config -> config.security(required().build()).handshakeTimeout(BEYOND_DEADLINE));
         try (Socket socket = open()) {
             startLogin(socket);
             new DataOutputStream(socket.getOutputStream()).writeInt(Integer.reverseBytes(64 * 1024));
@@ -264,7 +264,7 @@ class LoginTest {
         String address = cluster.addresses();
         Socket socket = new Socket(
                 InetAddress.getLoopbackAddress(), Integer.parseInt(address.substring(address.indexOf(':') + 1)));
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout((int) DEADLINE.toMillis());
         return socket;
     }
 

@@ -19,11 +19,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Unclean leader election. R=2, minIsr=1; broker 2 misses five of ten records, and broker 1 never returns. */
-@Timeout(120)
 class LossyElectionTest {
     private static final String TOPIC = "orders";
     private static final Duration WAIT = Duration.ofMillis(500);

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -55,7 +56,7 @@ class LostThreadTest {
                             "another leader after the end of " + kind,
                             () -> cluster.state(TOPIC, 0).leaderEpoch() > before.leaderEpoch());
                     assertNotEquals(leader, cluster.state(TOPIC, 0).leader().broker(), kind);
-                    producer.send(TOPIC, 0, null, new byte[] {2}).get(30, TimeUnit.SECONDS);
+                    producer.send(TOPIC, 0, null, new byte[] {2}).get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                     assertEquals(1, cluster.broker(leader).counters().get("broker.failed"), kind);
                     cluster.close(leader);
                     cluster.start(leader);

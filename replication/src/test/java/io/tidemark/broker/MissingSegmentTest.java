@@ -20,11 +20,9 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A segment in the middle of a log disappears while its broker is down after a kill. */
-@Timeout(120)
 final class MissingSegmentTest {
     private static final int RECORDS = 4;
 

@@ -26,11 +26,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Log cleanup after a reassignment. minIsr=1, acks ALL. */
-@Timeout(120)
 class MovedReplicaTest {
     private static final String TOPIC = "orders";
 

@@ -21,11 +21,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producers push much more than a small process can take. */
-@Timeout(120)
 class OverloadTest {
     private static final String TOPIC = "orders";
     private static final int CLIENTS = 12;

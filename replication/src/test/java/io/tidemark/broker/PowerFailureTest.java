@@ -26,13 +26,11 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** All three brokers of a fsynced partition lose power, and only some return. */
-@Timeout(120)
 class PowerFailureTest {
     private static final String TOPIC = "orders";
     private static final String QUORUM = "recovery.quorum";

@@ -13,6 +13,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,19 +28,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumers whose backlog is many times their client's prefetch limit, embedded and over TCP. */
-@Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PrefetchLimitTest {
     private static final int LIMIT = 128 * 1024;
     private static final int PARTITIONS = 16;
     private static final int RECORDS = 200;
-    private static final Duration WAIT = Duration.ofSeconds(60);
+    private static final Duration WAIT = TestDeadline.DEADLINE;
     private static final String USED = "consumer.prefetch.used.bytes";
     private static final String DISCARDS = "consumer.prefetch.discards";
 
@@ -57,7 +56,7 @@ class PrefetchLimitTest {
 
     private void fill(String topic, int partitions, int records, int bytes, ProducerConfig.Builder config) {
         try (Client writer = broker.client();
-                Producer producer = writer.producer(config.linger(WAIT).build())) {
+                Producer producer = writer.producer(config.linger(Duration.ofMinutes(1)).build())) {
             writer.admin().createTopic(topic, partitions, 1);
             for (int i = 0; i < partitions * records; i++) {
                 producer.send(topic, i % partitions, null, new byte[bytes], (position, failure) -> {});

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.log.RecordBatch;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Speaks the wire protocol with one broker, one request at a time. Owned by the test's thread. */
 final class RawClient implements AutoCloseable, ConnectionHandler {
-    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long TIMEOUT_NS = DEADLINE.toNanos();
 
     private final Transport transport = NettyTransport.factory().open("raw-client");
     private final Connection connection;

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -222,7 +223,7 @@ class ReassignmentTest {
 
         private void awaitAll() throws ExecutionException, InterruptedException, TimeoutException {
             for (int i = 0; i < sent.size(); i++) {
-                assertEquals(new RecordPosition(TOPIC, 0, i), sent.get(i).get(60, TimeUnit.SECONDS));
+                assertEquals(new RecordPosition(TOPIC, 0, i), sent.get(i).get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
             }
             lastAckNs.set(0);
         }

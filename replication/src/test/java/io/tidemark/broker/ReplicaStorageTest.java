@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -132,7 +133,7 @@ class ReplicaStorageTest {
                 Producer producer = client.producer(
                         ProducerConfig.builder().batchBytes(1 << 20).build())) {
             for (int size : sizes) {
-                producer.send(TOPIC, 0, null, new byte[size]).get(30, TimeUnit.SECONDS);
+                producer.send(TOPIC, 0, null, new byte[size]).get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+
 import io.tidemark.broker.SampleRequests.Sample;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.TlsEngines;
@@ -9,7 +11,6 @@ import io.tidemark.transport.Frame;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.Transport;
 import java.net.URI;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.agrona.DirectBuffer;
@@ -27,7 +28,7 @@ final class SampleConnection implements AutoCloseable, ConnectionHandler {
         URI address = URI.create("tcp://" + broker.address());
         transport = NettyTransport.factory(TlsEngines.ofClient(security)).open("samples");
         connection = transport.connect(
-                address.getHost(), address.getPort(), Duration.ofSeconds(30).toNanos(), this);
+                address.getHost(), address.getPort(), DEADLINE.toNanos(), this);
         Cluster.await("a connection", () -> {
             transport.poll();
             return connection.isOpen();

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -121,7 +121,7 @@ class StartRecoveryTest {
                         IntStream.range(0, PARTITIONS).filter(i -> i != 5).toArray());
                 int seen = 0;
                 while (seen < PARTITIONS - 1) {
-                    List<ConsumedRecord> records = consumer.poll(Duration.ofSeconds(60));
+                    List<ConsumedRecord> records = consumer.poll(DEADLINE);
                     assertFalse(records.isEmpty(), "seen=" + seen);
                     for (ConsumedRecord each : records) {
                         assertArrayEquals(value(each.partition()), each.value());

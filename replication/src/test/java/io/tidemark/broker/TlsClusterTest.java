@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -123,7 +124,7 @@ class TlsClusterTest {
                 assertEquals(
                         expectedOffset,
                         producer.send("t", partition, null, new byte[70_000])
-                                .get(60, TimeUnit.SECONDS)
+                                .get(DEADLINE.toSeconds(), TimeUnit.SECONDS)
                                 .offset());
             }
         }

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -30,11 +31,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topic deletion on real brokers removes the records and frees their space. */
-@Timeout(120)
 class TopicDeletionTest {
     @TempDir
     Path root;
@@ -245,7 +244,7 @@ class TopicDeletionTest {
             create(client.admin(), 1);
             producer.send("orders", 0, null, new byte[] {1}).get();
             consumer.assign("orders", 0);
-            assertEquals(1, consumer.poll(Duration.ofSeconds(10)).size());
+            assertEquals(1, consumer.poll(DEADLINE).size());
             client.admin().deleteTopic("orders");
             long beganNs = System.nanoTime();
 

@@ -20,11 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Native transactional clients of a cluster, for strings. */
-@Timeout(120)
 abstract class TransactionCase {
     Cluster cluster;
     Client client;

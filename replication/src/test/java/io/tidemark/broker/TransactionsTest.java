@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -67,7 +68,7 @@ class TransactionsTest extends TransactionCase {
             first.commitTransaction();
             assertEquals(List.of("a", "b", "c", "d"), read("out", 0));
             assertEquals(List.of("other"), read("out", 1));
-            assertEquals(4, consumer.poll(Duration.ofMinutes(1)).get(0).offset());
+            assertEquals(4, consumer.poll(DEADLINE).get(0).offset());
         }
     }
 
@@ -136,7 +137,7 @@ class TransactionsTest extends TransactionCase {
     }
 
     private static void copyOne(Consumer consumer, Producer producer) {
-        ConsumedRecord record = consumer.poll(Duration.ofMinutes(1)).get(0);
+        ConsumedRecord record = consumer.poll(DEADLINE).get(0);
         producer.beginTransaction();
         producer.send("out", 0, null, record.value(), (position, failure) -> {});
         producer.sendOffsets(consumer.groupPositions());
@@ -148,7 +149,7 @@ class TransactionsTest extends TransactionCase {
                 Consumer consumer = client.consumer(committed().groupId("g").build())) {
             commit(producer, "in", 0, "a");
             consumer.subscribe("in");
-            consumer.poll(Duration.ofMinutes(1));
+            consumer.poll(DEADLINE);
             GroupPositions stale = consumer.groupPositions();
             consumer.unsubscribe();
             Cluster.await(
@@ -323,15 +324,15 @@ class TransactionsTest extends TransactionCase {
             commit(producer, "in", 0, "a");
             consumer.subscribe("in");
             producer.beginTransaction();
-            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            assertEquals(1, consumer.poll(DEADLINE).size());
             consumer.subscribe("in", "out");
-            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            assertEquals(1, consumer.poll(DEADLINE).size());
 
             assertThrows(CommitFailedException.class, () -> producer.sendOffsets(consumer.groupPositions()));
 
             producer.abortTransaction();
             consumer.seekToCommitted();
-            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            assertEquals(1, consumer.poll(DEADLINE).size());
             producer.beginTransaction();
             producer.sendOffsets(consumer.groupPositions());
             producer.commitTransaction();

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ProducerConfig;
@@ -10,7 +12,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /**
  * A process without codec libraries. Runs a broker and prints its address, then reads another broker's address and
@@ -31,11 +32,11 @@ final class WithoutCodecsMain {
             try (Client client = Client.connect(String.valueOf(input.readLine()));
                     Consumer consumer = client.consumer()) {
                 consumer.assign("orders", 0);
-                consumer.poll(Duration.ofSeconds(60), record -> System.out.println("record " + record.offset()));
+                consumer.poll(DEADLINE, record -> System.out.println("record " + record.offset()));
                 for (int i = 0; i < 2; i++) {
                     try {
                         consumer.poll(
-                                Duration.ofSeconds(60), record -> System.out.println("record " + record.offset()));
+                                DEADLINE, record -> System.out.println("record " + record.offset()));
                     } catch (MissingCodecException missing) {
                         System.out.println("consumer " + missing.getMessage());
                     }

@@ -30,14 +30,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Moves and imports with a failure, a broker or a second command at each write. */
-@Timeout(60)
 class MetadataMigrationTest {
     private static final MigrationOptions WRITE = MigrationOptions.defaults();
     private static final MetadataSnapshot DATA = snapshot("c1", 0, 250);

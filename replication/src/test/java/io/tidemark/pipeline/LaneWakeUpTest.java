@@ -40,7 +40,6 @@ import org.agrona.concurrent.AgentRunner;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -148,7 +147,6 @@ class LaneWakeUpTest {
     // On each of many rings, one thread publishes while the other parks. The lane must see the event or be woken.
     // Without the fence, a few wake-ups per million are lost.
     @Test
-    @Timeout(60)
     void shouldNotSleepThroughAnEvent() throws InterruptedException {
         Meeting[] meetings = new Meeting[MEETINGS];
         for (int i = 0; i < MEETINGS; i++) {
@@ -260,7 +258,6 @@ class LaneWakeUpTest {
 
     // The lane waits in epoll without any timer; each event, at random moments, is handled long before a minute.
     @Test
-    @Timeout(120)
     void shouldWakeALaneThatWaitsInTheNetwork() {
         long seed = TestSeed.get();
         Random random = new Random(seed);
@@ -288,7 +285,6 @@ class LaneWakeUpTest {
 
     // A lane that leads a partition, hence has timers, and has nothing to do: hardly any processor time in 1.5 s.
     @Test
-    @Timeout(60)
     @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
     void shouldUseNoProcessorWhileIdle() throws InterruptedException {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();

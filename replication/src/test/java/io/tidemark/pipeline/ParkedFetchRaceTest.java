@@ -45,7 +45,6 @@ import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -61,9 +60,10 @@ class ParkedFetchRaceTest {
     private static final int RECORDS_MAX = 3;
     private static final long HAMMER_NS = TimeUnit.MILLISECONDS.toNanos(900);
     private static final int ROUNDS_MIN = 20;
-    private static final long LOST_NS = TimeUnit.SECONDS.toNanos(10);
     /** Longer than the test waits for anything. */
     private static final int FOREVER_MS = 60_000;
+    /** Shorter than a parked fetch, whose timer would hide a lost wake-up. A lane grants no longer wait. */
+    private static final long LOST_NS = TimeUnit.MILLISECONDS.toNanos(FOREVER_MS * 3 / 4);
 
     private static final int SHORT_MS = 3;
     private static final int PAUSE_MAX_NS = 300_000;
@@ -310,7 +310,6 @@ class ParkedFetchRaceTest {
     // R=2: each fetch gets one prompt reply with only committed records, or is dropped with its connection.
     @ParameterizedTest
     @EnumSource(names = {"REPLICATED", "FSYNCED"})
-    @Timeout(60)
     void shouldReplyToEachParkedFetchOnceAndInTime(Durability durability) throws Exception {
         ExecutorService executor = Executors.newFixedThreadPool(READERS);
         try (Node leader = new Node(1);

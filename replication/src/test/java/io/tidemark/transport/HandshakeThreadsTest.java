@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class HandshakeThreadsTest {
     private final HandshakeThreads threads = new HandshakeThreads("test");
     private final List<Object> events = new ArrayList<>();

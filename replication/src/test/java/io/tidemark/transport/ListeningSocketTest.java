@@ -12,6 +12,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
+import io.tidemark.coordination.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -23,10 +24,8 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Uses real sockets and NIO, as the HTTP server does. */
-@Timeout(60)
 class ListeningSocketTest {
     private final List<Channel> served = new ArrayList<>();
     private final List<Socket> sockets = new ArrayList<>();
@@ -110,10 +109,6 @@ class ListeningSocketTest {
     }
 
     private void until(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, "not in time");
-            loop.run(1_000_000);
-        }
+        Await.until(() -> "the transport", condition, () -> loop.run(1_000_000));
     }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.security.internal.ScramException;
 import io.tidemark.security.internal.ScramHash;
 import io.tidemark.security.internal.ScramLogin;
@@ -20,10 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A failure detector accepts only a frame or a refused connection as evidence, so a failed login must show neither. */
-@Timeout(120)
 class LoginTransportTest {
     private static final long TIMEOUT_NS = TimeUnit.HOURS.toNanos(1);
     private static final char[] PASSWORD = "pencil".toCharArray();
@@ -93,10 +91,7 @@ class LoginTransportTest {
     }
 
     private void await(BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            assertFalse(Thread.currentThread().isInterrupted());
-            transport.park(1_000_000);
-        }
+        Await.until(() -> "the transport", condition, () -> transport.park(1_000_000));
     }
 
     private static ConnectionHandler server(ScramUsers users, boolean acceptsAll) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Over a real socket, each frame arrives once, whole and in order, however writes, pauses and resumes interleave. */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class NettyBackPressureTest {
     private static final int FRAMES = 300;
     private static final int HEADER_BYTES = FrameDescriptor.HEADER_LENGTH_MIN;

@@ -1,5 +1,6 @@
 package io.tidemark.transport;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.WireFormatException;
 import java.io.File;
@@ -32,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 class NettyTransportTest {
     private static final int FRAME_LENGTH_MAX = 4 << 20;
-    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NS = DEADLINE.toNanos();
 
     private final NettyTransport transport = new NettyTransport("test", FRAME_LENGTH_MAX);
     private final List<RecordingHandler> accepted = new ArrayList<>();
@@ -62,11 +64,7 @@ class NettyTransportTest {
     }
 
     private void until(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TIMEOUT_NS;
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, () -> "not in time; client events=" + client.events);
-            transport.park(TimeUnit.MILLISECONDS.toNanos(10));
-        }
+        Await.until(() -> "the transport; client events=" + client.events, condition, () -> transport.park(TimeUnit.MILLISECONDS.toNanos(10)));
     }
 
     private int header(long correlationId) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
 import java.nio.file.Path;
@@ -79,10 +80,6 @@ class ReservedRepliesTest {
     }
 
     private static void until(Transport transport, BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadlineNs < 0, "not in time");
-            transport.park(200_000);
-        }
+        Await.until(() -> "the transport", condition, () -> transport.park(200_000));
     }
 }

@@ -1,11 +1,13 @@
 package io.tidemark.transport;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
@@ -30,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Log slices as payloads: the bytes arrive intact, and each lease is released once it is no longer needed. */
 class SliceSendTest {
     private static final int FRAME_LENGTH_MAX = 8 << 20;
-    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NS = DEADLINE.toNanos();
     private static final int BATCHES = 60;
 
     @TempDir
@@ -61,11 +63,7 @@ class SliceSendTest {
     }
 
     private void until(BooleanSupplier condition) {
-        final long deadline = System.nanoTime() + TIMEOUT_NS;
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadline < 0, "not in time");
-            transport.park(TimeUnit.MILLISECONDS.toNanos(10));
-        }
+        Await.until(() -> "the transport", condition, () -> transport.park(TimeUnit.MILLISECONDS.toNanos(10)));
     }
 
     /** A log of small and large batches, from which {@link #batches} is read. */

@@ -1,5 +1,6 @@
 package io.tidemark.transport;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.spi.TlsMaterial;
@@ -169,7 +171,7 @@ class TlsTransportTest {
                 }
             }));
             assertRejected(connect(anonymous()), "has expired");
-            accepted.get(30, TimeUnit.SECONDS);
+            accepted.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
@@ -335,10 +337,6 @@ class TlsTransportTest {
     }
 
     private void until(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadlineNs < 0, "not in time");
-            transports.forEach(transport -> transport.park(200_000));
-        }
+        Await.until(() -> "the transport", condition, () -> transports.forEach(transport -> transport.park(200_000)));
     }
 }

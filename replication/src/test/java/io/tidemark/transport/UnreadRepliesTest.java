@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
 import java.nio.ByteBuffer;
@@ -210,11 +211,9 @@ class UnreadRepliesTest {
     }
 
     private void until(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadlineNs < 0, "not in time");
+        Await.until(() -> "the transport", condition, () -> {
             server.poll();
             peers.park(200_000);
-        }
+        });
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
@@ -20,13 +21,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An Error at the n-th step of a thread, and again in its handler, leaves no call waiting. The argument is a seed. */
-@Timeout(60)
 class InjectedErrorTest {
     private final InjectedError injected = new InjectedError();
 
@@ -47,7 +46,7 @@ class InjectedErrorTest {
         for (int i = 0; i < 8; i++) {
             loop.execute(ran::incrementAndGet);
         }
-        loop.shutDown(Duration.ofSeconds(30));
+        loop.shutDown(Await.DEADLINE);
 
         assertSame(error, fault.get());
         assertEquals(7, ran.get());

@@ -2,6 +2,7 @@ package io.tidemark.coordination.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
@@ -9,13 +10,10 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Name resolution, in a child JVM whose hosts file replaces DNS. */
-@Timeout(180)
 class EtcdHostNameTest {
     @TempDir
     Path directory;
@@ -50,7 +48,7 @@ class EtcdHostNameTest {
 
         public static void main(String[] args) {
             CoordinationConfig config = CoordinationConfig.builder()
-                    .operationTimeout(Duration.ofSeconds(60))
+                    .operationTimeout(Await.DEADLINE)
                     .build();
             try (Coordination client = Coordinations.open(args[0], config)) {
                 client.get(Key.of("/key"), ReadMode.LINEARIZABLE)

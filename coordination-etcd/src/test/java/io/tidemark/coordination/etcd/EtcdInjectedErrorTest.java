@@ -16,11 +16,9 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** After an Error on one of its threads, the client ends its sessions and fails its calls. */
-@Timeout(120)
 class EtcdInjectedErrorTest {
     private static final Duration TTL = Duration.ofSeconds(30);
 

@@ -15,9 +15,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
 class EtcdNetworkTest {
     @Test
     void shouldKeepItsThreadUntilAConnectingChannelHasTerminated() throws Exception {

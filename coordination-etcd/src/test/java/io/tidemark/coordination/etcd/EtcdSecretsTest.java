@@ -17,15 +17,12 @@ import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.Txn;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks logs and exceptions for secrets. Runs in isolation, because it captures the whole process's log. */
 @Isolated
-@Timeout(180)
 class EtcdSecretsTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final Key KEY = Key.of("/key");
@@ -40,14 +37,14 @@ class EtcdSecretsTest {
 
     private static CoordinationConfig user(String name, String password) {
         return CoordinationConfig.builder()
-                .operationTimeout(Duration.ofSeconds(20))
+                .operationTimeout(Await.DEADLINE)
                 .credentials(Credentials.password(name, Secret.of(password)))
                 .build();
     }
 
     private static CoordinationConfig tls(TlsConfig tls) {
         return CoordinationConfig.builder()
-                .operationTimeout(Duration.ofSeconds(20))
+                .operationTimeout(Await.DEADLINE)
                 .tls(tls)
                 .build();
     }

@@ -33,11 +33,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users, permissions and certificates, right and wrong, with a real server. */
-@Timeout(180)
 class EtcdSecurityTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final Key KEY = Key.of("/key");
@@ -51,7 +49,7 @@ class EtcdSecurityTest {
     }
 
     private static CoordinationConfig.Builder config() {
-        return CoordinationConfig.builder().operationTimeout(Duration.ofSeconds(20));
+        return CoordinationConfig.builder().operationTimeout(Await.DEADLINE);
     }
 
     private static CoordinationConfig user(String name, String password) {

@@ -24,11 +24,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions that need more conditions than etcd takes, with a real server. */
-@Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TxnConditionsTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
@@ -40,7 +38,7 @@ class TxnConditionsTest {
     @BeforeAll
     void open(@TempDir Path directory) {
         server = EtcdServer.start(directory);
-        client = Coordinations.open(server.uri("/conditions"), CoordinationConfig.defaults());
+        client = Coordinations.open(server.uri("/conditions"), CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build());
     }
 
     @AfterAll

@@ -18,18 +18,15 @@ import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks logs and exceptions for secrets. Runs in isolation, because it captures the whole process's log. */
 @Isolated
-@Timeout(180)
 class ZkSecretsTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final Key KEY = Key.of("/key");
@@ -43,7 +40,7 @@ class ZkSecretsTest {
     }
 
     private static CoordinationConfig.Builder config() {
-        return CoordinationConfig.builder().operationTimeout(Duration.ofSeconds(25));
+        return CoordinationConfig.builder().operationTimeout(Await.DEADLINE);
     }
 
     // All that is logged, at the finest level, by us and by ZooKeeper's client: no secret, and none in failures.

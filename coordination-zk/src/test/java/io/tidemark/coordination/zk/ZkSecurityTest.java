@@ -32,11 +32,9 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users, access lists, SASL and certificates, right and wrong, with real servers. */
-@Timeout(180)
 class ZkSecurityTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final Key KEY = Key.of("/dir/key");
@@ -51,7 +49,7 @@ class ZkSecurityTest {
     }
 
     private static CoordinationConfig.Builder config() {
-        return CoordinationConfig.builder().operationTimeout(Duration.ofSeconds(25));
+        return CoordinationConfig.builder().operationTimeout(Await.DEADLINE);
     }
 
     private static CoordinationConfig user(String name, String password) {

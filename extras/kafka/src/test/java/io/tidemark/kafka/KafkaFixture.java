@@ -1,7 +1,5 @@
 package io.tidemark.kafka;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.BrokerDescription;
@@ -11,6 +9,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.metrics.Metric;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,7 +21,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -30,6 +28,7 @@ import org.agrona.CloseHelper;
 
 /** Brokers 1 to N in this JVM, with two lanes and a Kafka port each. Broker 1 is the first controller. */
 final class KafkaFixture implements AutoCloseable {
+    /** The longest wait that a broker grants to a fetch. */
     static final Duration WAIT = Duration.ofSeconds(60);
 
     private final LocalStore store = LocalStore.create();
@@ -62,9 +61,9 @@ final class KafkaFixture implements AutoCloseable {
                 .coordination("local:")
                 .lanes(2)
                 .segmentBytes(16 << 20)
-                .sessionTtl(WAIT)
-                .replicaLagMax(WAIT)
-                .handshakeTimeout(WAIT)
+                .sessionTtl(TestDeadline.BEYOND_DEADLINE)
+                .replicaLagMax(TestDeadline.BEYOND_DEADLINE)
+                .handshakeTimeout(TestDeadline.BEYOND_DEADLINE)
                 .controller(controller -> controller.withAutoLeaderRebalance(false))
                 .kafkaPort(0);
     }
@@ -166,11 +165,7 @@ final class KafkaFixture implements AutoCloseable {
     }
 
     static void await(String what, BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + WAIT.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadlineNs < 0, "timed out waiting for " + what);
-            LockSupport.parkNanos(5_000_000);
-        }
+        TestDeadline.await(what, condition);
     }
 
     @Override

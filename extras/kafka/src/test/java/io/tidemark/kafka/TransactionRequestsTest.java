@@ -30,11 +30,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Single requests of a transactional producer that come late or out of order. */
-@Timeout(120)
 final class TransactionRequestsTest {
     private static final String ID = "writer";
     private static final String TOPIC = "t";

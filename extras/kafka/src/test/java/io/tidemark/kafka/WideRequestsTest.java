@@ -22,13 +22,11 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Produce requests that are larger than a frame, and fetch sessions. */
-@Timeout(120)
 final class WideRequestsTest {
     private static final String TOPIC = "t";
     private static final int PARTITIONS = 20;

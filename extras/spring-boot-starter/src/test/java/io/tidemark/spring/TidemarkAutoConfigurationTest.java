@@ -1,5 +1,6 @@
 package io.tidemark.spring;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -18,7 +19,6 @@ import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.EnsembleMember;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -127,7 +127,7 @@ final class TidemarkAutoConfigurationTest {
             consumer.assign("orders");
             consumer.seekToBeginning();
 
-            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            assertEquals(1, consumer.poll(DEADLINE).size());
             assertNull(context.getEnvironment().getProperty(KAFKA));
             context.getBean(Broker.class).close();
             assertEquals("DOWN", health(context));
@@ -202,7 +202,7 @@ final class TidemarkAutoConfigurationTest {
                         assertEquals(Map.of(), context.getBeansOfType(Broker.class));
                         // Each check waits briefly for the same request, and the first has to connect.
                         long deadlineNs =
-                                System.nanoTime() + Duration.ofMinutes(1).toNanos();
+                                System.nanoTime() + DEADLINE.toNanos();
                         while (!health(context).equals("UP")) {
                             assertTrue(System.nanoTime() - deadlineNs < 0, "timed out waiting for UP");
                         }

@@ -2,7 +2,6 @@ package io.tidemark.statemachine;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
@@ -10,12 +9,11 @@ import io.tidemark.client.Consumer;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** {@link LocalBrokers} with default settings. */
@@ -53,11 +51,7 @@ final class Cluster implements AutoCloseable {
     }
 
     static void await(String what, BooleanSupplier condition) {
-        final long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() < deadlineNs, "timed out waiting for " + what);
-            LockSupport.parkNanos(1_000_000);
-        }
+        TestDeadline.await(what, condition);
     }
 
     static <T extends Throwable> T failure(Class<T> type, CompletableFuture<?> future) {

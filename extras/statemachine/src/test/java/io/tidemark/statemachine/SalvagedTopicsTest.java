@@ -16,11 +16,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the operations guide for a last copy that is corrupt. */
-@Timeout(120)
 class SalvagedTopicsTest {
     private static final long FIRST = 1_234_567_890_123L;
 

@@ -7,6 +7,7 @@ import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
 
 /** A standalone log with an archive in a directory. A record's value and timestamp follow from its offset. */
 record ArchivedLog(Path directory, Path archive) {
-    static final Duration WAIT = Duration.ofSeconds(30);
+    static final Duration WAIT = TestDeadline.DEADLINE;
 
     /** Opens the log, which keeps everything in the archive and as little as possible on the disk. */
     Log open() {

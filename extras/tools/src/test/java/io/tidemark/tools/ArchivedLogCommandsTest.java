@@ -14,11 +14,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The {@code log} commands on a log whose first records are only in its archive. */
-@Timeout(60)
 final class ArchivedLogCommandsTest {
     @TempDir
     Path root = Path.of("");
@@ -28,7 +26,6 @@ final class ArchivedLogCommandsTest {
     }
 
     @BeforeEach
-    @Timeout(60)
     void write() throws InterruptedException {
         try (Log log = log().open()) {
             ArchivedLog.append(log, 100);

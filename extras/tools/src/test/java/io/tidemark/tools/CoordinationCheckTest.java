@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -97,7 +98,7 @@ class CoordinationCheckTest {
                         List.of(),
                         after.list(Key.ROOT, ReadMode.LINEARIZABLE)
                                 .toCompletableFuture()
-                                .get(30, TimeUnit.SECONDS)
+                                .get(DEADLINE.toSeconds(), TimeUnit.SECONDS)
                                 .entries());
             }
             assertAccessDependsOnTheUser("http://" + address, uri);

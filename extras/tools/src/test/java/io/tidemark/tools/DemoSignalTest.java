@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class DemoSignalTest {
     /** The demo, its ZooKeeper server and its broker start one after another. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = TestDeadline.DEADLINE;
 
     @TempDir
     Path root = Path.of("");

@@ -25,11 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers that run the ZooKeeper ensemble themselves. */
-@Timeout(120)
 class EmbeddedZooKeeperTest {
     private final String uri = Stream.generate(() -> "127.0.0.1:" + FreePorts.range(3))
             .limit(3)

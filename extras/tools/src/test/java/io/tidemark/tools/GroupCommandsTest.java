@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -25,7 +26,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,11 +34,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the group and transaction commands, and the admin calls behind them, against one broker. */
-@Timeout(120)
 final class GroupCommandsTest {
     private static final TopicPartition FIRST = new TopicPartition("jobs", 0);
 
@@ -164,7 +162,7 @@ final class GroupCommandsTest {
         try (Consumer member = client.consumer(
                 ConsumerConfig.builder().groupId("g").groupInstanceId("one").build())) {
             member.subscribe("jobs");
-            assertFalse(member.poll(Duration.ofSeconds(60)).isEmpty());
+            assertFalse(member.poll(DEADLINE).isEmpty());
 
             assertFails("group delete g --topic jobs", 1, "members that read the topic: group=g, topic=jobs");
             succeed("group delete g --topic old");

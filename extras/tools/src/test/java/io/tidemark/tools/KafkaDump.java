@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ import org.apache.kafka.tools.DumpLogSegments;
 
 /** Runs Kafka's dump tool in a child process, because it prints to the standard streams and may exit. */
 final class KafkaDump {
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = TestDeadline.DEADLINE;
     /** A snapshot of a log without idempotent producers. */
     private static final int SNAPSHOT_BYTES_MIN = 18;
 

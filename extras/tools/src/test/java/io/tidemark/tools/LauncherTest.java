@@ -17,13 +17,11 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher script, in a project of empty files, with a Java and a Maven that only tell how they were called. */
-@Timeout(60)
 class LauncherTest {
     private static final List<String> TOOLS = List.of(
             "bash", "dirname", "readlink", "find", "mkdir", "mktemp", "touch", "rm", "flock", "cat", "env", "uname");

@@ -9,6 +9,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The address of a broker that runs a member of an embedded ZooKeeper. */
 class MemberHostDefaultTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = TestDeadline.DEADLINE;
 
     @TempDir
     Path root = Path.of("");

@@ -16,11 +16,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code log verify} in a JVM that cannot open compressed batches: one finding says so, the rest is checked. */
-@Timeout(60)
 class MissingCodecTest {
     private static final String FLAG = "java.base/jdk.internal.misc=ALL-UNNAMED";
 

@@ -10,11 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A JVM without Agrona's required flag prints one line that names the flag. */
-@Timeout(60)
 class MissingFlagTest {
     private static final String FLAG = "--add-exports java.base/jdk.internal.misc=ALL-UNNAMED";
 

@@ -22,13 +22,11 @@ import java.time.Duration;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands and clients during an outage of a broker or the coordination service. */
-@Timeout(120)
 class OutageTest {
     @TempDir
     Path root = Path.of("");

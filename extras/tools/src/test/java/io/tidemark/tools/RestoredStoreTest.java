@@ -18,6 +18,7 @@ import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Real coordination servers are restarted from an earlier copy of their data directory. */
 @Timeout(300)
 class RestoredStoreTest {
-    private static final Duration WAIT = Duration.ofSeconds(90);
+    private static final Duration WAIT = TestDeadline.DEADLINE;
 
     @TempDir
     Path root = Path.of("");

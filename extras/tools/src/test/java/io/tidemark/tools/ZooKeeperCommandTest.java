@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +12,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.tools.cluster.ZooKeeperCommand;
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.watchdog.TestDeadline;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The demo's ZooKeeper server runs in a child process and stops on request. */
 class ZooKeeperCommandTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = TestDeadline.DEADLINE;
 
     @TempDir
     Path directory = Path.of("");
@@ -44,11 +46,11 @@ class ZooKeeperCommandTest {
                 coordination
                         .commit(Txn.builder().create(key, new byte[] {1}).build())
                         .toCompletableFuture()
-                        .get(30, TimeUnit.SECONDS);
+                        .get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                 byte[] value = coordination
                         .get(key, ReadMode.LINEARIZABLE)
                         .toCompletableFuture()
-                        .get(30, TimeUnit.SECONDS)
+                        .get(DEADLINE.toSeconds(), TimeUnit.SECONDS)
                         .orElseThrow()
                         .value();
                 assertEquals(1, value[0]);

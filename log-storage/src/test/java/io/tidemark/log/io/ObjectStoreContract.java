@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -371,7 +372,7 @@ public abstract class ObjectStoreContract {
         for (final ObjectStore client : clients) {
             final byte[] bytes = (writers.size() + " after " + version).getBytes(UTF_8);
             writers.add(() -> {
-                start.await(30, TimeUnit.SECONDS);
+                start.await(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                 return client.replace(key, version, bytes);
             });
         }

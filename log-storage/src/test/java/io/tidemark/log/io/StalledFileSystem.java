@@ -1,5 +1,7 @@
 package io.tidemark.log.io;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+
 import io.tidemark.log.io.FileSystem.OpenMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -83,7 +85,7 @@ public final class StalledFileSystem {
 
     /** Waits until a call is blocked. */
     public void awaitStall() throws InterruptedException {
-        if (!stalled.await(1, TimeUnit.MINUTES)) {
+        if (!stalled.await(DEADLINE.toSeconds(), TimeUnit.SECONDS)) {
             throw new AssertionError("no call was blocked: call=" + call);
         }
     }

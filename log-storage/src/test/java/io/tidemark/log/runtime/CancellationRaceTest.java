@@ -1,5 +1,6 @@
 package io.tidemark.log.runtime;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,7 @@ class CancellationRaceTest {
                 Thread.onSpinWait();
             }
             final Job next = scheduler.add("disk", () -> Job.NEVER);
-            closer.join(60_000);
+            closer.join(DEADLINE.toMillis());
             final boolean isWaiting = closer.isAlive();
             scheduler.cancel(next);
             assertFalse(isWaiting);

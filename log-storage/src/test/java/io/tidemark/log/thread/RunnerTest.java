@@ -16,9 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class RunnerTest {
     private final Runner runner = new Runner("test");
     private final List<Object> seen = new CopyOnWriteArrayList<>();

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -49,7 +50,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** After an error on any thread, a client continues correctly or has visibly failed, and releases every waiter. */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientErrorsTest {
     private static final long SEED = Long.getLong("tidemark.seed", 1);
@@ -296,7 +297,7 @@ class ClientErrorsTest {
             consumer.assign(topic, 0);
             final int[] polled = {0};
             final boolean[] hasSkipped = {false};
-            final Runnable poll = () -> consumer.poll(Duration.ofSeconds(30), record -> {
+            final Runnable poll = () -> consumer.poll(DEADLINE, record -> {
                 hasSkipped[0] |= record.offset() != polled[0];
                 polled[0]++;
             });

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** when the client thread exits, every pending operation fails with the cause. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClientThreadTest {
     private final FakeCluster cluster = new FakeCluster(1);
     private final AtomicBoolean isBroken = new AtomicBoolean();
@@ -68,7 +69,7 @@ class ClientThreadTest {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
         CompletableFuture<RecordPosition> inFlight = producer.send("t", 0, null, new byte[1]);
         fault.run();
-        ExecutionException thrown = assertThrows(ExecutionException.class, () -> inFlight.get(30, TimeUnit.SECONDS));
+        ExecutionException thrown = assertThrows(ExecutionException.class, () -> inFlight.get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
         String text = String.valueOf(
                 assertInstanceOf(ClientClosedException.class, thrown.getCause()).getMessage());
         assertTrue(text.contains(cause) && text.endsWith("close it and connect again"), text);

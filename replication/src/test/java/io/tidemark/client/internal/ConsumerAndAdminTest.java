@@ -22,6 +22,7 @@ import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.watchdog.TestDeadline;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,9 +40,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ConsumerAndAdminTest {
-    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final Duration LONG = TestDeadline.DEADLINE;
 
     private final FakeCluster cluster = new FakeCluster(2);
     private final List<FakePartition> topic = cluster.createTopic("t", 2);

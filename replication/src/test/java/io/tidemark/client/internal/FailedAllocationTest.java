@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,11 +30,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.concurrent.SystemEpochClock;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Calls of the client thread to its clock and its transport fail at random, as allocations do in a full heap. */
-@Timeout(120)
 class FailedAllocationTest {
     private static final Set<String> FAILING = Set.of("send", "poll", "park", "onFrame");
     private static final int RECORDS = 200;
@@ -109,7 +108,7 @@ class FailedAllocationTest {
             int processed = 0;
             for (int i = 0; i < RECORDS; i++) {
                 assertEquals(i, producer.send("t", null, new byte[i]).join().offset());
-                assertEquals(1, consumer.poll(Duration.ofSeconds(60), record -> {}));
+                assertEquals(1, consumer.poll(DEADLINE, record -> {}));
                 assertEquals(i + 1, consumer.position("t", 0));
                 processed = work(member, processed, Duration.ZERO);
             }

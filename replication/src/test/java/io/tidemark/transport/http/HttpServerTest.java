@@ -1,5 +1,6 @@
 package io.tidemark.transport.http;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -51,7 +52,7 @@ class HttpServerTest {
     @AfterEach
     void stop() throws Exception {
         server.stop();
-        thread.join(30_000);
+        thread.join(DEADLINE.toMillis());
         assertFalse(thread.isAlive());
         for (Socket socket : sockets) {
             socket.close();
@@ -149,7 +150,7 @@ class HttpServerTest {
     @Test
     void shouldCloseIdleConnectionsFirst() throws Exception {
         Socket scrape = open(RawHttp.request("/late"));
-        assertTrue(lateRequests.tryAcquire(30, TimeUnit.SECONDS));
+        assertTrue(lateRequests.tryAcquire(DEADLINE.toSeconds(), TimeUnit.SECONDS));
         Socket oldest = open("");
         for (int i = 0; i < HttpConnections.CONNECTIONS_MAX; i++) {
             open("GET / HTTP/1.1\r\nHo");
@@ -165,7 +166,7 @@ class HttpServerTest {
     void shouldServeWhileAllConnectionsWaitForReplies() throws Exception {
         for (int i = 0; i < HttpConnections.CONNECTIONS_MAX; i++) {
             open(RawHttp.request("/late"));
-            assertTrue(lateRequests.tryAcquire(30, TimeUnit.SECONDS));
+            assertTrue(lateRequests.tryAcquire(DEADLINE.toSeconds(), TimeUnit.SECONDS));
         }
 
         assertEquals(200, http.get("/").status());
@@ -189,7 +190,7 @@ class HttpServerTest {
     @Test
     void shouldCloseConnectionsOnStopAndAtTheTimeout() throws Exception {
         Socket waiting = open(RawHttp.request("/late"));
-        assertTrue(lateRequests.tryAcquire(30, TimeUnit.SECONDS));
+        assertTrue(lateRequests.tryAcquire(DEADLINE.toSeconds(), TimeUnit.SECONDS));
         server.stop();
         assertEquals(-1, waiting.getInputStream().read());
 

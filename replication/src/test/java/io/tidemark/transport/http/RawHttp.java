@@ -1,5 +1,6 @@
 package io.tidemark.transport.http;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -30,7 +31,7 @@ public record RawHttp(InetSocketAddress address) {
     Socket send(String text) throws IOException {
         Socket socket = new Socket();
         socket.setReceiveBufferSize(128 * 1024);
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout((int) DEADLINE.toMillis());
         socket.connect(address);
         socket.getOutputStream().write(text.getBytes(UTF_8));
         return socket;

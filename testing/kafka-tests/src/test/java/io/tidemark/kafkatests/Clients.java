@@ -1,11 +1,11 @@
 package io.tidemark.kafkatests;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.junit.TidemarkCluster;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -26,7 +25,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Kafka clients for strings, and checks of what they stored. Uses only methods that kafka-clients 3.0 has. */
 final class Clients {
-    static final Duration WAIT = Duration.ofMinutes(2);
+    static final Duration WAIT = TestDeadline.DEADLINE;
     static final Duration POLL = Duration.ofMillis(20);
 
     /** In the order of their ids in a batch's attributes. */
@@ -128,10 +127,6 @@ final class Clients {
     }
 
     static void await(String what, BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + WAIT.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - deadlineNs < 0, "timed out waiting for " + what);
-            LockSupport.parkNanos(POLL.toNanos());
-        }
+        TestDeadline.await(what, condition);
     }
 }

@@ -29,11 +29,9 @@ import java.nio.file.Path;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real members in this JVM. */
-@Timeout(180)
 class EmbeddedEnsembleTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final Key KEY = Key.of("/key");

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class MemberChangesTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
-    private static final Duration PATIENT = Duration.ofSeconds(60);
+    private static final Duration PATIENT = Await.DEADLINE;
     private static final Duration ONE_ATTEMPT = Duration.ofMillis(100);
 
     @TempDir

@@ -29,12 +29,10 @@ import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.admin.DummyAdminServer;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real members with the wrong directory, a restored one, or one of release 99287f3b. */
-@Timeout(180)
 class MemberIdentityTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final String IDENTITY = "zookeeper/version-2/member.properties";

@@ -126,7 +126,7 @@ final class TestEnsemble implements AutoCloseable {
     }
 
     Coordination connect(CoordinationSecurity as) {
-        var config = CoordinationConfig.builder().operationTimeout(Duration.ofSeconds(25));
+        var config = CoordinationConfig.builder().operationTimeout(Await.DEADLINE);
         return Coordinations.open(uri(ports), as.applyTo(config).build());
     }
 

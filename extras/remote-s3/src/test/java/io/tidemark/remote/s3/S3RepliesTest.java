@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The store against unusual replies and faults. The timeout is below the store's, so that no test passes by that. */
-@Timeout(25)
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class S3RepliesTest {
     private static final byte[] ONE = {1};
 
@@ -51,7 +52,7 @@ class S3RepliesTest {
         // Saves the pauses between attempts.
         System.setProperty("aws.maxAttempts", "1");
         server = new ScriptedServer();
-        store = S3ObjectStore.open(server.location(""));
+        store = S3ObjectStore.open(server.location(""), Duration.ofMinutes(10));
     }
 
     @AfterEach
@@ -344,7 +345,6 @@ class S3RepliesTest {
     }
 
     @Test
-    @Timeout(120)
     @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
     void shouldRejectAnEndlessListing() {
         server.handle(exchange -> reply(exchange, 200, page(true)));

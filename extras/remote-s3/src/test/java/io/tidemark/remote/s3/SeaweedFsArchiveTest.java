@@ -12,6 +12,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogRecord;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.WriterFencedException;
+import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A log whose archive is in a real S3 server. */
 class SeaweedFsArchiveTest {
-    private static final Duration WAIT = Duration.ofMinutes(1);
+    private static final Duration WAIT = TestDeadline.DEADLINE;
     private static final int RECORDS = 3_000;
 
     @TempDir

@@ -1,5 +1,6 @@
 package io.tidemark.remote.s3;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -119,7 +120,7 @@ class SeaweedFsStoreTest extends ObjectStoreContract {
 
         final Process process = builder.start();
         try {
-            final boolean hasEnded = process.waitFor(55, TimeUnit.SECONDS);
+            final boolean hasEnded = process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS);
             final String output = Files.readString(log);
             assertTrue(hasEnded, output);
             assertTrue(output.contains("s3 in io.tidemark.remote.s3 read " + (48 << 20) + " and null"), output);

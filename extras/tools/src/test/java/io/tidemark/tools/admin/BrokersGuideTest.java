@@ -30,11 +30,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/operations/brokers.md. The brokers run in this JVM. */
-@Timeout(240)
 class BrokersGuideTest {
     private static final int PARTITIONS = 4;
 

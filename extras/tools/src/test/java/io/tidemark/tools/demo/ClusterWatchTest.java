@@ -21,6 +21,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.watchdog.TestDeadline;
 import io.tidemark.wire.Schema;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the watch against a store in which the test writes the brokers' metadata. */
 class ClusterWatchTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = TestDeadline.DEADLINE;
 
     private final LocalStore store = LocalStore.create();
     private final Coordination coordination = store.connect(CoordinationConfig.defaults());

@@ -22,6 +22,7 @@ import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Ports;
+import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +35,7 @@ import java.util.stream.Stream;
 /** Three broker processes, a ZooKeeper server and an etcd server, one of which holds the metadata. */
 final class MovingCluster implements AutoCloseable {
     static final Duration SESSION_TTL = Duration.ofSeconds(6);
-    static final Duration TIMEOUT = Duration.ofSeconds(90);
+    static final Duration TIMEOUT = TestDeadline.DEADLINE;
 
     private final Launcher launcher;
     private final Map<Integer, Integer> ports = Ports.forBrokers(3);

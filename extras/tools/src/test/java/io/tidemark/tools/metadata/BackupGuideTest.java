@@ -37,11 +37,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands and checks the claims of docs/operations/backup.md on real servers. */
-@Timeout(240)
 class BackupGuideTest {
     private static final int PARTITIONS = 3;
 

@@ -45,11 +45,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves running brokers between a real ZooKeeper and a real etcd, through the commands and the Java API. */
-@Timeout(240)
 class LiveMoveTest {
     private static CoordinationServers servers;
 

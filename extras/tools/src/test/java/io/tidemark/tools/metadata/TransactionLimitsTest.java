@@ -33,11 +33,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves and topic changes at the transaction limits of real servers. */
-@Timeout(240)
 class TransactionLimitsTest {
     private static final MigrationOptions WRITE = MigrationOptions.defaults();
 

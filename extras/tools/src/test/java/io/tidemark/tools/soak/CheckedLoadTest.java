@@ -15,13 +15,11 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Plants errors in the load of a real broker. */
-@Timeout(120)
 class CheckedLoadTest {
     @ParameterizedTest
     @CsvSource({"LOSS,LOST", "DUPLICATE,DUPLICATED", "REORDERING,REORDERED"})

@@ -1,15 +1,13 @@
 package io.tidemark.tools.system;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A task's failure is reported exactly once. */
-@Timeout(60)
 final class WorkerTest {
     @Test
     void shouldReportAtCloseAFailureThatWasNotAwaited() {
@@ -20,7 +18,7 @@ final class WorkerTest {
         task.start();
         Worker.Task<String> next = worker.prepare(() -> "done");
         next.start();
-        assertEquals("done", next.await(Duration.ofMinutes(1)));
+        assertEquals("done", next.await(DEADLINE));
         assertEquals(
                 "java.lang.NoSuchMethodError: injected",
                 assertThrows(CommandFailure.class, worker::close).getMessage());

@@ -1,5 +1,6 @@
 package io.tidemark.broker.internal.http;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,7 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** One tab of headless Chromium, driven through the DevTools pipe. It can reach only 127.0.0.1. */
 final class Chromium {
-    private static final long WAIT_SECONDS = 120;
+    private static final long WAIT_SECONDS = DEADLINE.toSeconds();
     private static final String EXITED = "exited";
 
     private final Process process;
@@ -158,7 +159,7 @@ final class Chromium {
         List<ProcessHandle> children = process.descendants().toList();
         try {
             process.getOutputStream().close();
-            process.waitFor(30, TimeUnit.SECONDS);
+            process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS);
         } finally {
             children.forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly().waitFor();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Timeouts are far longer than the tests, so only a metadata refresh can make them pass. */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class StaleMetadataTest {
     private static final ClientConfig CONFIG = ClientConfig.builder()
             .requestTimeout(Duration.ofHours(1))

@@ -24,9 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
 class ConsumerPartsTest {
     private static GroupReply.Member member(String id, String... topics) {
         return new GroupReply.Member(id, "", "", ConsumerProtocol.encodeSubscription(List.of(topics), 0), new byte[0]);

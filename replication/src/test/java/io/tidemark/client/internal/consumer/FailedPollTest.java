@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -17,10 +18,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.agrona.concurrent.NanoClock;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
 class FailedPollTest {
     // The clock stands in for an allocation: it fails once, in a poll that has moved the position.
     @Test
@@ -51,10 +50,10 @@ class FailedPollTest {
             consumer.assign("t");
             armed.set(consumer);
 
-            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            assertEquals(1, consumer.poll(DEADLINE).size());
             assertSame(failure, assertThrows(OutOfMemoryError.class, () -> consumer.poll(Duration.ZERO)));
             producer.send("t", 0, null, new byte[1]).join();
-            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).get(0).offset());
+            assertEquals(1, consumer.poll(DEADLINE).get(0).offset());
         }
     }
 }

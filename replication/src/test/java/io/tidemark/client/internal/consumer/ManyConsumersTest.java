@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** More reads wait at a real broker than it accepts on one connection. */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ManyConsumersTest {
     @Test
     void shouldServeOtherRequestsWhileTenThousandReadsWait(@TempDir Path directory) {

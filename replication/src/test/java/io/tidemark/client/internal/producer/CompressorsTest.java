@@ -21,9 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
 class CompressorsTest {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final List<Compressors.Job> jobs = new ArrayList<>();

@@ -33,10 +33,8 @@ import java.util.stream.IntStream;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a client holds for sends and commits while its own thread is blocked and nothing completes. */
-@Timeout(120)
 class ProducerMemoryTest {
     private static final long MIB = 1 << 20;
 

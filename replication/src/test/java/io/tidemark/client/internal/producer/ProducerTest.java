@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.producer;
 
+import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -43,7 +44,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ProducerTest {
     private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(40);
     private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(60);
@@ -88,7 +89,7 @@ class ProducerTest {
 
     private static TidemarkException failure(CompletableFuture<RecordPosition> future) {
         final ExecutionException thrown =
-                assertThrows(ExecutionException.class, () -> future.get(60, TimeUnit.SECONDS));
+                assertThrows(ExecutionException.class, () -> future.get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
         return assertInstanceOf(TidemarkException.class, thrown.getCause());
     }
 

@@ -35,12 +35,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Batches that wait for compression or for earlier batches. The test runs the client's cycles and the compression. */
-@Timeout(120)
 class SenderBacklogTest {
     private final FakeCluster cluster = new FakeCluster(1);
     private final List<FakePartition> topic = cluster.createTopic("t", 300);
