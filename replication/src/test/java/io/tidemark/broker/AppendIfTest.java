@@ -106,6 +106,7 @@ class AppendIfTest {
             try (Client client = Client.connect(cluster.addresses())) {
                 Admin admin = client.admin();
                 admin.createTopic("t", 1, 2, 1);
+                cluster.awaitSettled("t");
                 Producer producer = client.producer();
                 producer.appendIf("t", 0, 0, records(10)).join();
                 assertEquals(

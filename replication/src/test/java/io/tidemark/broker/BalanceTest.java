@@ -64,6 +64,8 @@ class BalanceTest {
         start(3);
         admin.createTopic("t", 8, 3);
         admin.createTopic("deleted", 4, 3);
+        cluster.awaitSettled("t");
+        cluster.awaitSettled("deleted");
         write(8, 8);
         cluster.start(4);
         MoveProgress plan = admin.rebalance(RUN.withDryRun(true).withThrottle(5));
@@ -85,6 +87,7 @@ class BalanceTest {
     void shouldKeepARetiredBrokerEmptyUntilItHasANewDirectory() {
         start(4);
         admin.createTopic("t", 4, 3);
+        cluster.awaitSettled("t");
         Map<TopicPartition, OffsetAndMetadata> offsets = Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(1));
         admin.alterConsumerGroupOffsets("g", offsets);
         write(4, 4);
@@ -118,6 +121,7 @@ class BalanceTest {
         start(3);
         admin.createTopic(
                 NewTopic.builder("t").assignment(List.of(List.of(2, 1))).build());
+        cluster.awaitSettled("t");
         write(1, 40);
         admin.setReplicationThrottle(1 << 30);
         assertRejected("timed out", () -> admin.drainBrokers(List.of(2), STALLED));
@@ -145,8 +149,10 @@ class BalanceTest {
     void shouldDrainADeadBrokerButNeverDropItsOnlyCopy() {
         start(3);
         admin.createTopic("t", 3, 2, 1);
+        cluster.awaitSettled("t");
         admin.createTopic(
                 NewTopic.builder("single").assignment(List.of(List.of(3))).build());
+        cluster.awaitSettled("single");
         write(3, 3);
         cluster.close(3);
         cluster.awaitBrokersKnown();
@@ -167,6 +173,7 @@ class BalanceTest {
         start(3);
         admin.drainBrokers(List.of(3), RUN);
         admin.createTopic(NewTopic.builder("t").partitions(1).build());
+        cluster.awaitSettled("t");
         admin.rebalance(RUN);
         awaitReplicas(Map.of(1, 1L, 2, 1L));
         admin.cancelDrain(3);
@@ -177,6 +184,7 @@ class BalanceTest {
     void shouldChangeTheFactorAndRejectWhatCannotBeDone() {
         start(3);
         admin.createTopic("t", 3, 1);
+        cluster.awaitSettled("t");
         write(3, 3);
         assertEquals(6, admin.setReplicationFactor("t", 3, RUN).copies());
         assertRejected("unknown broker", () -> admin.drainBrokers(List.of(9), RUN.withDryRun(true)));
@@ -200,6 +208,7 @@ class BalanceTest {
     void shouldNameAFullTargetAndChooseAnotherOrEnd() {
         start(2);
         admin.createTopic("t", 4, 2);
+        cluster.awaitSettled("t");
         write(4, 8);
         cluster.start(3, config -> config.reserveBytes(Long.MAX_VALUE / 2));
         cluster.awaitBrokersKnown();
@@ -222,6 +231,7 @@ class BalanceTest {
     void shouldMoveACopyAwayFromATargetThatTurnsOutToBeFull() {
         start(2);
         admin.createTopic("t", 4, 1);
+        cluster.awaitSettled("t");
         write(4, 8);
         cluster.start(3, config -> config.reserveBytes(Long.MAX_VALUE / 2));
         cluster.awaitBrokersKnown();
@@ -237,6 +247,7 @@ class BalanceTest {
     void shouldReportTheProgressOfAThrottledCopy() {
         start(2);
         admin.createTopic(NewTopic.builder("t").assignment(List.of(List.of(1))).build());
+        cluster.awaitSettled("t");
         write(1, 40);
 
         assertRejected("timed out", () -> admin.setReplicationFactor("t", 2, STALLED));
@@ -249,6 +260,7 @@ class BalanceTest {
     void shouldStopWaitingWhenTheClientCloses() {
         start(2);
         admin.createTopic("t", 1, 1);
+        cluster.awaitSettled("t");
         write(1, 40);
 
         var closed = assertThrows(

@@ -67,6 +67,7 @@ class BrokerListenerTest {
             cluster.startAll(2);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic("t", 1, 2, 1);
+                cluster.awaitSettled("t");
                 int leader = cluster.state("t", 0).leader().broker();
                 RecordingListener follower = new RecordingListener();
                 cluster.broker(leader).addListener(listener);

@@ -60,7 +60,6 @@ class BrokerLogLinesTest {
                 IntStream.range(0, PARTITIONS)
                         .mapToObj(i -> i % 2 == 0 ? List.of(1, 2, 3) : List.of(3, 1, 2))
                         .toList());
-        cluster.awaitLeaderships(PARTITIONS);
 
         cluster.close(3);
         cluster.start(3);
@@ -120,6 +119,7 @@ class BrokerLogLinesTest {
                             .assignment(assignment)
                             .minIsr(minIsr)
                             .build());
+            cluster.awaitSettled("orders");
         }
     }
 

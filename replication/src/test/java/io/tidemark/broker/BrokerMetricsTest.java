@@ -83,6 +83,7 @@ class BrokerMetricsTest {
             client.admin().createTopic(topic("t", 1, 2).minIsr(1).build());
             client.admin().createTopic(topic("strict", 1, 2).minIsr(2).build());
             client.admin().createTopic(topic("single", 2).build());
+            List.of("t", "strict", "single").forEach(cluster::awaitSettled);
             Series leader = new Series(cluster.broker(1)::metrics);
             Series follower = new Series(cluster.broker(2)::metrics);
             send(client, 0, 3);
@@ -128,9 +129,11 @@ class BrokerMetricsTest {
         try (Cluster cluster = start(2);
                 Client client = cluster.broker(1).client()) {
             client.admin().createTopic("other", 1, 1);
+            cluster.awaitSettled("other");
             commit(client, "other", 0);
             int coordinator = client.admin().describeConsumerGroup("g").coordinator();
             client.admin().createTopic(topic("t", 3 - coordinator).build());
+            cluster.awaitSettled("t");
             send(client, 0, 7);
             commit(client, "t", 2);
 

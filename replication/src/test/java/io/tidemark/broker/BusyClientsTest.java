@@ -165,6 +165,7 @@ class BusyClientsTest {
             try (Client client = Client.connect(cluster.addresses());
                     Producer producer = client.producer()) {
                 client.admin().createTopic(TOPIC, PARTITIONS, 3);
+                cluster.awaitSettled(TOPIC);
                 CompletableFuture<Integer> total = new CompletableFuture<>();
                 List<CompletableFuture<Void>> producers = new ArrayList<>();
                 List<CompletableFuture<Integer>> consumers = new ArrayList<>();

@@ -87,6 +87,7 @@ class ClientMetricsTest {
                             .assignment(List.of(List.of(1, 2)))
                             .minIsr(2)
                             .build());
+            cluster.awaitSettled("t");
             List<ProducerRecord> two = Collections.nCopies(2, new ProducerRecord("t", new byte[1]));
             Producer patient = client.producer();
             patient.appendIf("t", 0, AppendCondition.atOffset(0), two).join();

@@ -10,6 +10,7 @@ import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.ClusterViews;
 import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -30,6 +31,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -129,14 +131,21 @@ final class Cluster implements AutoCloseable {
         });
     }
 
-    /** Waits until this many partitions have an active leader, which is some time after their creation. */
-    void awaitLeaderships(int count) {
-        await(count + " leaderships", () -> {
-            int led = 0;
-            for (Broker broker : brokers.running()) {
-                led += broker.leaderships().size();
-            }
-            return led == count;
+    /** Waits until each partition of a topic has a full ISR and an active leader, some time after its creation. */
+    void awaitSettled(String topic) {
+        await("leaders and full ISRs: topic=" + topic, () -> {
+            Set<PartitionLeadership> active = running().stream()
+                    .flatMap(broker -> broker.leaderships().stream())
+                    .collect(Collectors.toSet());
+            Map<PartitionId, PartitionState> states = states(topic);
+            return !states.isEmpty()
+                    && states.entrySet().stream().allMatch(entry -> {
+                        PartitionId id = entry.getKey();
+                        PartitionState state = entry.getValue();
+                        return state.isr().size() == state.assignment().size()
+                                && active.contains(
+                                        new PartitionLeadership(topic, id.topicId(), id.partition(), state.leaderEpoch()));
+                    });
         });
     }
 
@@ -181,10 +190,12 @@ final class Cluster implements AutoCloseable {
                 .closeTimeout(closeTimeout);
     }
 
+    /** Starts the brokers from 1 on, and waits until all of them know the controller. */
     void startAll(int count) {
         for (int id = 1; id <= count; id++) {
             start(id);
         }
+        await("the brokers agree on a controller", () -> ClusterViews.agree(running()));
     }
 
     Broker broker(int id) {

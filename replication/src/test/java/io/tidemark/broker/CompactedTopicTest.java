@@ -40,6 +40,7 @@ class CompactedTopicTest {
                                 .setting("segment.bytes", "1024")
                                 .setting("min.cleanable.dirty.ratio", "0")
                                 .build()));
+                cluster.awaitSettled(TOPIC);
                 assertEquals(
                         "compact",
                         client.admin().describeTopic(TOPIC).settings().get("cleanup.policy"));

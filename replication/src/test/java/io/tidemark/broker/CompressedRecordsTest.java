@@ -74,6 +74,7 @@ class CompressedRecordsTest {
             cluster.startAll(2);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic("orders", 1, 2);
+                cluster.awaitSettled("orders");
                 try (Producer producer = client.producer(
                         ProducerConfig.builder().compression(compression).build())) {
                     RecordHeaders headers = new RecordHeaders();

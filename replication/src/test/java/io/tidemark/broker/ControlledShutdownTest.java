@@ -41,8 +41,7 @@ class ControlledShutdownTest {
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic(TOPIC, PARTITIONS, 3, 2);
-                Cluster.await("whole", () -> isWhole(cluster));
-                cluster.awaitLeaderships(PARTITIONS);
+                cluster.awaitSettled(TOPIC);
                 List<CompletableFuture<RecordPosition>> sent = new ArrayList<>();
                 Producer producer = client.producer();
                 for (int broker = 1; broker <= 3; broker++) {

@@ -161,6 +161,7 @@ final class CopiedDirectoryTest {
                             .assignment(List.of(replicas))
                             .setting("durability", durability)
                             .build());
+            cluster.awaitSettled(TOPIC);
         }
         Cluster.await("all are in sync", () -> cluster.state(TOPIC, 0).isr().size() == replicas.size());
     }

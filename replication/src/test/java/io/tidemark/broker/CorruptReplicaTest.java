@@ -297,7 +297,7 @@ final class CorruptReplicaTest {
             client.admin()
                     .createTopic(
                             NewTopic.builder("t").assignment(List.of(brokers)).build());
-            Cluster.await("all are in sync", () -> cluster.state("t", 0).isr().size() == replicas);
+            cluster.awaitSettled("t");
             for (int i = 0; i < RECORDS; i++) {
                 producer.send("t", 0, null, value(i)).join();
             }

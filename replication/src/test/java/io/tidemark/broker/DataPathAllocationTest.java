@@ -44,6 +44,7 @@ class DataPathAllocationTest {
             try (Client client = Client.connect(cluster.addresses());
                     Producer producer = client.producer()) {
                 client.admin().createTopic("orders", 3, 3);
+                cluster.awaitSettled("orders");
                 send(producer, WARM_UP);
                 long bytesBefore = allocatedByLanes();
                 long cpuBefore = cpuOfLanes();
@@ -66,6 +67,7 @@ class DataPathAllocationTest {
                     Producer producer = client.producer();
                     Consumer consumer = client.consumer()) {
                 client.admin().createTopic("orders", 1, 3);
+                cluster.awaitSettled("orders");
                 consumer.assign("orders", 0);
                 sendAndRead(producer, consumer, WARM_UP_ROUNDS);
                 long bytesBefore = allocatedByLanes();

@@ -37,13 +37,14 @@ class DeletionCasesTest {
         cluster.close();
     }
 
-    private static void create(Client client, String topic, int replicas) {
+    private void create(Client client, String topic, int replicas) {
         client.admin()
                 .createTopic(NewTopic.builder(topic)
                         .partitions(2)
                         .replicationFactor(replicas)
                         .minIsr(1)
                         .build());
+        cluster.awaitSettled(topic);
     }
 
     private static void send(Client client, String topic) {

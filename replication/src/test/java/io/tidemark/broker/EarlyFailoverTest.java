@@ -32,11 +32,7 @@ class EarlyFailoverTest {
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic(TOPIC, 3, 3, 2);
-                Cluster.await(
-                        "whole",
-                        () -> cluster.states(TOPIC).size() == 3
-                                && cluster.states(TOPIC).values().stream()
-                                        .allMatch(state -> state.isr().size() == 3));
+                cluster.awaitSettled(TOPIC);
                 Replica controller = cluster.controller();
                 int partition = partitionNotLedBy(cluster, controller.broker());
                 PartitionState before = cluster.state(TOPIC, partition);
@@ -65,11 +61,7 @@ class EarlyFailoverTest {
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic(TOPIC, 3, 3, 2);
-                Cluster.await(
-                        "whole",
-                        () -> cluster.states(TOPIC).size() == 3
-                                && cluster.states(TOPIC).values().stream()
-                                        .allMatch(state -> state.isr().size() == 3));
+                cluster.awaitSettled(TOPIC);
                 Replica controller = cluster.controller();
 
                 cluster.abort(controller.broker());

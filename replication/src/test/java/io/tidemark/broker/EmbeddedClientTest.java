@@ -85,6 +85,7 @@ class EmbeddedClientTest {
     void shouldKeepOrderAndStoreOnceWhileLeadershipLeavesAndReturns() {
         cluster.startAll(2);
         cluster.broker(1).client().admin().createTopic("t", 1, 1);
+        cluster.awaitSettled("t");
         int home = cluster.state("t", 0).leader().broker();
         Broker broker = cluster.broker(home);
         Client client = broker.client();

@@ -22,6 +22,7 @@ class FailedDiskTest {
             try (Client client = Client.connect(cluster.addresses());
                     Producer producer = client.producer()) {
                 client.admin().createTopic("t", 1, 3, 2);
+                cluster.awaitSettled("t");
                 producer.send("t", null, new byte[1]).join();
                 int id = cluster.state("t", 0).leader().broker();
                 Broker leader = cluster.broker(id);

@@ -51,7 +51,7 @@ class FailoverTest {
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic(TOPIC, PARTITIONS, 3, 2);
-                Cluster.await("whole", () -> isWhole(cluster));
+                cluster.awaitSettled(TOPIC);
                 Producer producer = client.producer();
                 List<CompletableFuture<RecordPosition>> sent = new ArrayList<>();
                 send(producer, sent, RECORDS / 2);

@@ -50,6 +50,7 @@ class FlowControlTest {
             cluster.startAll(2);
             try (Client remote = Client.connect(cluster.addresses())) {
                 remote.admin().createTopic(TOPIC, 1, 2);
+                cluster.awaitSettled(TOPIC);
                 int leader = cluster.state(TOPIC, 0).leader().broker();
                 try (Client embedded = cluster.broker(leader).client()) {
                     List.of(remote, embedded).parallelStream().forEach(client -> {
@@ -71,10 +72,10 @@ class FlowControlTest {
                     Producer producer = client.producer(
                             ProducerConfig.builder().acks(Acks.NONE).build())) {
                 client.admin().createTopic(TOPIC, 1, 2, 1);
+                cluster.awaitSettled(TOPIC);
                 int leader = cluster.state(TOPIC, 0).leader().broker();
                 producer.send(TOPIC, 0, null, new byte[1]).join();
                 Cluster.await("replication", () -> appended(cluster.broker(3 - leader)) == 1);
-                cluster.awaitLeaderships(1);
                 try (Client other = Client.connect(cluster.addresses())) {
                     other.admin().reassign(List.of(new PartitionMove(TOPIC, 0, List.of(3 - leader))));
                 }
@@ -139,6 +140,7 @@ class FlowControlTest {
             cluster.startAll(2);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic(TOPIC, 30, 2);
+                cluster.awaitSettled(TOPIC);
                 assertEquals(30, leaderEpochs(cluster));
                 client.admin().addPartitions(TOPIC, 60);
                 assertEquals(60, leaderEpochs(cluster));

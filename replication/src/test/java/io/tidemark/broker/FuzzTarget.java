@@ -62,6 +62,7 @@ final class FuzzTarget implements AutoCloseable {
                                 .assignment(List.of(List.of(1, 2)))
                                 .minIsr(1)
                                 .build());
+                cluster.awaitSettled(name);
             }
             client.producer().send("orders", null, new byte[1]).join();
         }
@@ -153,6 +154,7 @@ final class FuzzTarget implements AutoCloseable {
                             .assignment(List.of(List.of(1)))
                             .minIsr(1)
                             .build());
+            cluster.awaitSettled("afterwards");
             assertEquals(
                     0,
                     client.producer()

@@ -119,6 +119,7 @@ class InjectedErrorTest {
                             .minIsr(2)
                             .durability(NewTopic.Durability.FSYNCED)
                             .build());
+            cluster.awaitSettled("t");
             send(embedded).join();
             listen(broker);
 

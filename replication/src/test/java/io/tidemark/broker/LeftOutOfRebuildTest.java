@@ -34,6 +34,7 @@ class LeftOutOfRebuildTest {
                                 .assignment(List.of(List.of(1), List.of(2)))
                                 .minIsr(1)
                                 .build());
+                cluster.awaitSettled("t");
                 producer.send("t", 0, null, new byte[100]).join();
                 producer.send("t", 1, null, new byte[100]).join();
             }

@@ -50,7 +50,7 @@ class LossyElectionTest {
                         .minIsr(1)
                         .setting("unclean.leader.election.enable", isAllowed)
                         .build());
-        Cluster.await("whole", () -> cluster.state(TOPIC, 0).isr().size() == 2);
+        cluster.awaitSettled(TOPIC);
         return client;
     }
 

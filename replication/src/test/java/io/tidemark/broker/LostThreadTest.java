@@ -40,6 +40,7 @@ class LostThreadTest {
             try (Client client = Client.connect(cluster.addresses());
                     Producer producer = client.producer()) {
                 client.admin().createTopic(TOPIC, 1, 3, 2);
+                cluster.awaitSettled(TOPIC);
                 for (String kind : List.of("lane-0", "sync-0", "conductor", "maintenance")) {
                     Cluster.await(
                             "whole before the end of " + kind,

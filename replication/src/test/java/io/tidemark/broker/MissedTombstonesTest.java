@@ -47,6 +47,7 @@ class MissedTombstonesTest {
                                 .setting("segment.bytes", "1024")
                                 .setting("min.cleanable.dirty.ratio", "0")
                                 .build());
+                cluster.awaitSettled(TOPIC);
                 for (String key : List.of("a", "b", "c")) {
                     producer.send(TOPIC, key.getBytes(UTF_8), VALUE).join();
                 }

@@ -81,7 +81,7 @@ final class MissingSegmentTest {
             client.admin()
                     .createTopic(
                             NewTopic.builder("t").assignment(List.of(replicas)).build());
-            Cluster.await("all are in sync", () -> cluster.state("t", 0).isr().size() == replicas.size());
+            cluster.awaitSettled("t");
             for (int i = 0; i < RECORDS; i++) {
                 producer.send("t", 0, null, new byte[600_000]).join();
             }

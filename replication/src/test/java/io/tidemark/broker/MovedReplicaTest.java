@@ -54,6 +54,7 @@ class MovedReplicaTest {
                         .assignment(List.of(List.of(replicas)))
                         .minIsr(1)
                         .build());
+        cluster.awaitSettled(TOPIC);
         send(client, 10);
         Cluster.await("whole", () -> cluster.state(TOPIC, 0).isr().size() == replicas.length);
         return client;

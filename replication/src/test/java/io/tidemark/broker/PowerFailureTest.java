@@ -133,6 +133,7 @@ class PowerFailureTest {
                         .minIsr(minIsr)
                         .setting(QUORUM, quorum)
                         .build());
+        cluster.awaitSettled(TOPIC);
         for (int i = 0; i < 5; i++) {
             assertEquals(i, send(1));
         }

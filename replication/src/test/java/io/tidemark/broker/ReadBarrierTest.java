@@ -64,6 +64,7 @@ class ReadBarrierTest {
                     .createTopic(NewTopic.builder(TOPIC)
                             .assignment(List.of(List.of(2, 1, 3)))
                             .build());
+            cluster.awaitSettled(TOPIC);
             cluster.close(2);
             cluster.start(2);
             Cluster.await("a full ISR", () -> cluster.state(TOPIC, 0).isr().size() == 3);
@@ -99,6 +100,7 @@ class ReadBarrierTest {
                         .createTopic(NewTopic.builder(TOPIC)
                                 .assignment(List.of(List.of(3, 2, 1), List.of(1, 2, 3)))
                                 .build());
+                cluster.awaitSettled(TOPIC);
                 Consumer consumer = remote.consumer();
                 consumer.assign(TOPIC, 1);
                 var polling = CompletableFuture.runAsync(() -> consumer.poll(Duration.ofMinutes(5)), threads);

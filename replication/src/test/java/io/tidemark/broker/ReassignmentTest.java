@@ -156,7 +156,7 @@ class ReassignmentTest {
                         .assignment(List.of(List.of(1, 2, 3)))
                         .minIsr(2)
                         .build());
-        Cluster.await("whole", () -> cluster.state(TOPIC, 0).isr().size() == 3);
+        cluster.awaitSettled(TOPIC);
     }
 
     private static boolean isOn(Cluster cluster, Integer... brokers) {

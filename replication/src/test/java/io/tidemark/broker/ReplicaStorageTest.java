@@ -124,6 +124,7 @@ class ReplicaStorageTest {
                     .createTopic(NewTopic.builder(TOPIC)
                             .assignment(List.of(assignment))
                             .build());
+            cluster.awaitSettled(TOPIC);
         }
         return cluster;
     }

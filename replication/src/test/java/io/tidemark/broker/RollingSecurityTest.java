@@ -64,6 +64,7 @@ class RollingSecurityTest {
         cluster.startAll(BROKERS);
         try (Client plain = connect(SecurityConfig.builder())) {
             plain.admin().createTopic("t", PARTITIONS, BROKERS, 2);
+            cluster.awaitSettled("t");
             acceptBoth();
             rollUnderLoad(plain);
             useSecurity();

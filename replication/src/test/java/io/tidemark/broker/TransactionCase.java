@@ -47,6 +47,8 @@ abstract class TransactionCase {
         client = brokers == 1 ? cluster.broker(1).client() : Client.connect(cluster.addresses());
         client.admin().createTopic("in", 1, brokers);
         client.admin().createTopic("out", 2, brokers);
+        cluster.awaitSettled("in");
+        cluster.awaitSettled("out");
     }
 
     Producer producer(String id) {

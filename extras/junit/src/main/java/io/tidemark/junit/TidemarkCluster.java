@@ -4,6 +4,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.TopicDescription;
 import io.tidemark.coordination.local.LocalStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -86,8 +87,8 @@ public final class TidemarkCluster
     }
 
     /**
-     * Starts the brokers and creates the topics, unless the cluster is running. JUnit calls this method; call it
-     * yourself if you need an address earlier. A failed start releases everything.
+     * Starts the brokers, creates the topics and waits for their leaders, unless the cluster is running. JUnit calls
+     * this method; call it yourself if you need an address earlier. A failed start releases everything.
      */
     public synchronized TidemarkCluster start() {
         if (brokers.isEmpty()) {
@@ -125,6 +126,10 @@ public final class TidemarkCluster
         if (!topics.isEmpty()) {
             try (Client embedded = broker(1).client()) {
                 topics.forEach(embedded.admin()::createTopic);
+                waits().awaitInSync();
+                for (TopicDescription topic : embedded.admin().describeTopics()) {
+                    topic.partitions().forEach(partition -> awaitLeader(topic.name(), partition.partition()));
+                }
             }
         }
     }

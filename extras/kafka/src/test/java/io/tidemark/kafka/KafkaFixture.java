@@ -2,12 +2,11 @@ package io.tidemark.kafka;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
-import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.Client;
-import io.tidemark.client.ClusterDescription;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.ClusterViews;
 import io.tidemark.metrics.Metric;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
@@ -77,21 +76,8 @@ final class KafkaFixture implements AutoCloseable {
         brokers.add(Broker.start(config.build(), coordination));
         List<Broker> running =
                 brokers.stream().filter(broker -> broker.state().isRunning()).toList();
-        List<Integer> ids = running.stream().map(Broker::brokerId).toList();
-        for (Broker broker : running) {
-            try (Client embedded = broker.client()) {
-                await("brokers " + ids, () -> knows(embedded.admin().describeCluster(), ids));
-            }
-        }
+        await("the brokers to agree on a controller", () -> ClusterViews.agree(running));
         return broker(brokers.size());
-    }
-
-    private static boolean knows(ClusterDescription cluster, List<Integer> ids) {
-        return ids.contains(cluster.controller())
-                && cluster.brokers().stream()
-                        .map(BrokerDescription::id)
-                        .toList()
-                        .containsAll(ids);
     }
 
     /** Keeps the broker's Kafka port bound. A client would take metadata from another test's broker on that port. */

@@ -7,6 +7,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.fixture.ClusterViews;
 import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.watchdog.TestDeadline;
@@ -25,6 +26,7 @@ final class Cluster implements AutoCloseable {
         for (int id = 1; id <= count; id++) {
             start(id);
         }
+        await("the brokers to agree on a controller", () -> ClusterViews.agree(brokers.running()));
     }
 
     Broker start(int id) {

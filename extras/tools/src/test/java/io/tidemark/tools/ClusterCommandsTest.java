@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.ClusterViews;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -42,6 +44,7 @@ class ClusterCommandsTest {
                 .build());
         brokers.add(broker);
         address = broker.address();
+        Await.until(() -> "the brokers to agree on a controller", () -> ClusterViews.agree(brokers));
     }
 
     @AfterEach
@@ -398,6 +401,7 @@ class ClusterCommandsTest {
                 withInput("a\n", "produce", "--topic", "orders");
             }
         }
+        Await.until(() -> "the brokers to agree on a controller", () -> ClusterViews.agree(brokers.subList(0, 2)));
         address = brokers.get(0).address();
 
         CommandRun run =

@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
-import io.tidemark.client.ClusterDescription;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.FreePorts;
+import io.tidemark.fixture.ClusterViews;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -73,7 +73,7 @@ class EmbeddedZooKeeperTest {
             String brokers = "--brokers=" + plain.address();
             awaitVoting(3, member, plain);
             // The command may ask either broker, and a broker starts without waiting for the election.
-            awaitController(member, plain);
+            Await.until(() -> "the brokers to agree on a controller", () -> ClusterViews.agree(List.of(member, plain)));
             CommandRun healthy = CommandRun.of("cluster", "describe", "--check", brokers);
             assertEquals(0, healthy.exitCode(), healthy.describe());
             assertEquals(
@@ -151,15 +151,6 @@ class EmbeddedZooKeeperTest {
                                 == count
                         && (count == 0
                                 || members.stream().noneMatch(each -> each.state() == EnsembleMember.State.UNKNOWN));
-            });
-        }
-    }
-
-    private static void awaitController(Broker... brokers) {
-        for (Broker broker : brokers) {
-            Await.until(() -> "a controller", () -> {
-                ClusterDescription cluster = broker.client().admin().describeCluster();
-                return cluster.controller() >= 0 && cluster.brokers().size() == brokers.length;
             });
         }
     }

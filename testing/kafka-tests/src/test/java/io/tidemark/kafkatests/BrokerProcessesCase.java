@@ -44,7 +44,10 @@ abstract class BrokerProcessesCase {
                 .awaitLine(ZooKeeperCommand.READY, Clients.WAIT);
         startBrokers(1, 2, 3);
         Client client = Client.connect(addresses(0));
-        await("three brokers", () -> client.admin().describeCluster().brokers().size() == 3);
+        await("three brokers and a controller", () -> {
+            var cluster = client.admin().describeCluster();
+            return cluster.brokers().size() == 3 && cluster.controller() >= 0;
+        });
         return client;
     }
 

@@ -15,6 +15,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.ClusterViews;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.AdminInboxJson;
 import io.tidemark.tools.CommandRun;
@@ -117,11 +118,7 @@ class BrokersGuideTest {
                 .segmentBytes(1 << 20)
                 .build();
         brokers.put(id, Broker.start(config, store.connect(CoordinationConfig.defaults())));
-        try (Client client = Client.connect(brokers.get(3).address())) {
-            Await.until(
-                    () -> "broker " + id,
-                    () -> client.admin().describeCluster().brokers().size() == brokers.size());
-        }
+        Await.until(() -> "the brokers to agree on a controller", () -> ClusterViews.agree(brokers.values()));
     }
 
     /** Checks where the replicas are, stores new records, and reads all of them. */

@@ -18,6 +18,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
+import io.tidemark.fixture.ClusterViews;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataSnapshot;
@@ -210,9 +211,7 @@ class BackupGuideTest {
             }
             try (Client client = Client.connect(brokers.get(0).address())) {
                 if (acknowledged.isEmpty()) {
-                    Await.until(
-                            () -> "all brokers",
-                            () -> client.admin().describeCluster().brokers().size() == brokerCount);
+                    Await.until(() -> "the brokers to agree on a controller", () -> ClusterViews.agree(brokers));
                     client.admin().createTopic("orders", PARTITIONS, brokerCount);
                 }
                 write(client);

@@ -15,6 +15,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.FreePorts;
+import io.tidemark.fixture.ClusterViews;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationOptions;
@@ -266,11 +267,7 @@ class EmbeddedMoveTest {
 
     private void startCluster(String uri, int size) {
         start(uri, IntStream.rangeClosed(1, size).toArray());
-        Await.until(() -> "all brokers", () -> {
-            try (Client client = brokers.get(1).client()) {
-                return client.admin().describeCluster().brokers().size() == size;
-            }
-        });
+        Await.until(() -> "the brokers to agree on a controller", () -> ClusterViews.agree(brokers.values()));
         assertSucceeds(CommandRun.of(
                 "topic", "create", "orders", "--brokers", brokers.get(1).address()));
         writeAndReadAll();

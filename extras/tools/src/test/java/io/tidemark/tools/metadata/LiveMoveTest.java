@@ -20,6 +20,7 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
+import io.tidemark.fixture.ClusterViews;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.migration.MetadataMigration;
@@ -239,6 +240,7 @@ class LiveMoveTest {
         for (int id = 1; id <= size; id++) {
             start(id, uri);
         }
+        Await.until(() -> "the brokers to agree on a controller", () -> ClusterViews.agree(brokers.values()));
         try (Client client = brokers.get(1).client()) {
             client.admin().createTopic("orders", 3, size);
         }
