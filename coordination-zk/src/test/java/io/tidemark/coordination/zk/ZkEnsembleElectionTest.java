@@ -9,10 +9,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The election contract on a shared three-server ensemble. */
 @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ResourceLock("ensemble of processes")
 class ZkEnsembleElectionTest extends ElectionSuite {
     private ZkEnsemble ensemble;
     private int cases;

@@ -4,8 +4,10 @@ import io.tidemark.coordination.EnsembleContract;
 import io.tidemark.coordination.EnsembleFixture;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The faults of single members, with three real servers. */
+@ResourceLock("ensemble of processes")
 class ZkEnsembleTest extends EnsembleContract {
     @TempDir
     static Path directory;

@@ -26,8 +26,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Brokers that run the ZooKeeper ensemble themselves. */
+@ResourceLock("embedded ensemble")
 class EmbeddedZooKeeperTest {
     private final String uri = Stream.generate(() -> "127.0.0.1:" + FreePorts.range(3))
             .limit(3)

@@ -30,8 +30,10 @@ import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Real members in this JVM. */
+@ResourceLock(TestEnsemble.ONE_AT_A_TIME)
 class EmbeddedEnsembleTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final Key KEY = Key.of("/key");

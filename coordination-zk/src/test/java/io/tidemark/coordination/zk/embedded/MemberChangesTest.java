@@ -35,9 +35,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Changes the members of real ensembles in this JVM. */
 @Timeout(300)
+@ResourceLock(TestEnsemble.ONE_AT_A_TIME)
 class MemberChangesTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final Duration PATIENT = Await.DEADLINE;

@@ -23,10 +23,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members and their host: its JVM, and real file systems. The tests that mount one need root. */
+@ResourceLock(TestEnsemble.ONE_AT_A_TIME)
 class MemberHostTest {
     private static final String MOUNTS = "tidemark.long";
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();

@@ -31,8 +31,10 @@ import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Real members with the wrong directory, a restored one, or one of release 99287f3b. */
+@ResourceLock(TestEnsemble.ONE_AT_A_TIME)
 class MemberIdentityTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final String IDENTITY = "zookeeper/version-2/member.properties";

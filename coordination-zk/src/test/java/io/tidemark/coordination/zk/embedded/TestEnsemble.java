@@ -29,6 +29,9 @@ import java.util.stream.Stream;
 
 /** Embedded members on free loopback ports of this JVM. */
 final class TestEnsemble implements AutoCloseable {
+    /** A JUnit resource lock. Members miss their own timeouts when several ensembles compete for the cores. */
+    static final String ONE_AT_A_TIME = "embedded ensemble";
+
     final List<Integer> ports;
     final CompletableFuture<CoordinationException> failure = new CompletableFuture<>();
     private final Path root;
