@@ -21,7 +21,8 @@ public interface IdleContract extends ContractCase {
 
     Duration MEASURED = Duration.ofSeconds(3);
 
-    // A client with a session and a watch, first connected and then during an outage (CO-07). A busy machine also raises
+    // A client with a session and a watch, first connected and then during an outage (CO-07). A busy machine also
+    // raises
     // CPU time, so only the long run measures it.
     @Test
     @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")

@@ -151,7 +151,8 @@ class BusyClientsTest {
         CompletableFuture<Void> watched =
                 CompletableFuture.runAsync(() -> watch(end), task -> new Thread(task).start());
         try {
-            assertTimeoutPreemptively(BEYOND_DEADLINE.plus(LENGTH), this::workWhileLeadersChange, () -> "found=" + found.get());
+            assertTimeoutPreemptively(
+                    BEYOND_DEADLINE.plus(LENGTH), this::workWhileLeadersChange, () -> "found=" + found.get());
         } finally {
             end.complete(null);
             watched.join();

@@ -143,8 +143,8 @@ final class Cluster implements AutoCloseable {
                         PartitionId id = entry.getKey();
                         PartitionState state = entry.getValue();
                         return state.isr().size() == state.assignment().size()
-                                && active.contains(
-                                        new PartitionLeadership(topic, id.topicId(), id.partition(), state.leaderEpoch()));
+                                && active.contains(new PartitionLeadership(
+                                        topic, id.topicId(), id.partition(), state.leaderEpoch()));
                     });
         });
     }

@@ -56,7 +56,8 @@ class PrefetchLimitTest {
 
     private void fill(String topic, int partitions, int records, int bytes, ProducerConfig.Builder config) {
         try (Client writer = broker.client();
-                Producer producer = writer.producer(config.linger(Duration.ofMinutes(1)).build())) {
+                Producer producer =
+                        writer.producer(config.linger(Duration.ofMinutes(1)).build())) {
             writer.admin().createTopic(topic, partitions, 1);
             for (int i = 0; i < partitions * records; i++) {
                 producer.send(topic, i % partitions, null, new byte[bytes], (position, failure) -> {});

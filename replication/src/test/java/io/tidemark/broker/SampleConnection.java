@@ -27,8 +27,7 @@ final class SampleConnection implements AutoCloseable, ConnectionHandler {
     SampleConnection(Broker broker, SecurityConfig security) {
         URI address = URI.create("tcp://" + broker.address());
         transport = NettyTransport.factory(TlsEngines.ofClient(security)).open("samples");
-        connection = transport.connect(
-                address.getHost(), address.getPort(), DEADLINE.toNanos(), this);
+        connection = transport.connect(address.getHost(), address.getPort(), DEADLINE.toNanos(), this);
         Cluster.await("a connection", () -> {
             transport.poll();
             return connection.isOpen();

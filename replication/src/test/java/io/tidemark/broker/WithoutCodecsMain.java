@@ -35,8 +35,7 @@ final class WithoutCodecsMain {
                 consumer.poll(DEADLINE, record -> System.out.println("record " + record.offset()));
                 for (int i = 0; i < 2; i++) {
                     try {
-                        consumer.poll(
-                                DEADLINE, record -> System.out.println("record " + record.offset()));
+                        consumer.poll(DEADLINE, record -> System.out.println("record " + record.offset()));
                     } catch (MissingCodecException missing) {
                         System.out.println("consumer " + missing.getMessage());
                     }

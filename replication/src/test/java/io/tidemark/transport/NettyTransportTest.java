@@ -64,7 +64,10 @@ class NettyTransportTest {
     }
 
     private void until(BooleanSupplier condition) {
-        Await.until(() -> "the transport; client events=" + client.events, condition, () -> transport.park(TimeUnit.MILLISECONDS.toNanos(10)));
+        Await.until(
+                () -> "the transport; client events=" + client.events,
+                condition,
+                () -> transport.park(TimeUnit.MILLISECONDS.toNanos(10)));
     }
 
     private int header(long correlationId) {

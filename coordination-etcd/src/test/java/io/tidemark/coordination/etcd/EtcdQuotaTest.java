@@ -26,7 +26,11 @@ class EtcdQuotaTest {
     void shouldReportAnUnknownOutcomeWhenTheDatabaseIsFull(@TempDir Path directory) {
         try (EtcdServer server =
                         EtcdServer.start(directory, Optional.empty(), List.of("--quota-backend-bytes=200000"));
-                Coordination client = Coordinations.open(server.uri("/test"), CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build())) {
+                Coordination client = Coordinations.open(
+                        server.uri("/test"),
+                        CoordinationConfig.builder()
+                                .operationTimeout(Await.DEADLINE)
+                                .build())) {
             CompletionException full = assertThrows(CompletionException.class, () -> fill(client));
             assertInstanceOf(OutcomeUnknownException.class, full.getCause());
             assertTrue(String.valueOf(full.getMessage()).contains("database space exceeded"));

@@ -38,7 +38,9 @@ class TxnConditionsTest {
     @BeforeAll
     void open(@TempDir Path directory) {
         server = EtcdServer.start(directory);
-        client = Coordinations.open(server.uri("/conditions"), CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build());
+        client = Coordinations.open(
+                server.uri("/conditions"),
+                CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build());
     }
 
     @AfterAll

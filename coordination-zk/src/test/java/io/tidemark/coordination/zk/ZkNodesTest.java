@@ -54,7 +54,9 @@ class ZkNodesTest {
     @BeforeEach
     void open() throws Exception {
         server = EmbeddedZooKeeper.start(directory);
-        client = Coordinations.open(server.uri("/x/y"), CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build());
+        client = Coordinations.open(
+                server.uri("/x/y"),
+                CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build());
         CountDownLatch connected = new CountDownLatch(1);
         raw = new ZooKeeper(server.servers(), 10_000, event -> {
             if (event.getState() == Watcher.Event.KeeperState.SyncConnected) {
@@ -175,7 +177,9 @@ class ZkNodesTest {
     // Without a chroot, ZooKeeper's own nodes are no entries.
     @Test
     void shouldHideZooKeepersOwnNodes() {
-        try (Coordination top = Coordinations.open(server.uri(""), CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build())) {
+        try (Coordination top = Coordinations.open(
+                server.uri(""),
+                CoordinationConfig.builder().operationTimeout(Await.DEADLINE).build())) {
             assertEquals(
                     List.of(),
                     Await.value(top.list(Key.ROOT, ReadMode.LINEARIZABLE)).entries());

@@ -201,8 +201,7 @@ final class TidemarkAutoConfigurationTest {
                     .run(context -> {
                         assertEquals(Map.of(), context.getBeansOfType(Broker.class));
                         // Each check waits briefly for the same request, and the first has to connect.
-                        long deadlineNs =
-                                System.nanoTime() + DEADLINE.toNanos();
+                        long deadlineNs = System.nanoTime() + DEADLINE.toNanos();
                         while (!health(context).equals("UP")) {
                             assertTrue(System.nanoTime() - deadlineNs < 0, "timed out waiting for UP");
                         }

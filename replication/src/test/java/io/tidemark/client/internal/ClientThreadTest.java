@@ -69,7 +69,8 @@ class ClientThreadTest {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
         CompletableFuture<RecordPosition> inFlight = producer.send("t", 0, null, new byte[1]);
         fault.run();
-        ExecutionException thrown = assertThrows(ExecutionException.class, () -> inFlight.get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
+        ExecutionException thrown =
+                assertThrows(ExecutionException.class, () -> inFlight.get(DEADLINE.toSeconds(), TimeUnit.SECONDS));
         String text = String.valueOf(
                 assertInstanceOf(ClientClosedException.class, thrown.getCause()).getMessage());
         assertTrue(text.contains(cause) && text.endsWith("close it and connect again"), text);

@@ -33,9 +33,7 @@ abstract class BrokerProcessesCase {
     private final Map<Integer, ChildProcess> brokers = new TreeMap<>();
 
     /** Three native ports, then three Kafka ports. */
-    private final int[] ports = IntStream.generate(Ports::findFree)
-            .limit(6)
-            .toArray();
+    private final int[] ports = IntStream.generate(Ports::findFree).limit(6).toArray();
 
     private String zooKeeper;
 

@@ -82,11 +82,7 @@ public final class DrillCommand extends Subcommand implements Callable<Integer> 
                 kills,
                 Duration.ofSeconds(sessionTtlSeconds),
                 Duration.ofMillis(limitMs));
-        boolean isGood = new FailoverDrill(
-                        options,
-                        terminal(),
-                        mainClass)
-                .run();
+        boolean isGood = new FailoverDrill(options, terminal(), mainClass).run();
         return isGood ? 0 : 1;
     }
 }
