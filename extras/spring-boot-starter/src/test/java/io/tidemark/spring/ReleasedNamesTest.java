@@ -29,7 +29,7 @@ final class ReleasedNamesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = "99287f3b")
+    @ValueSource(strings = {"99287f3b", "3d9007b3"})
     void shouldKeepEveryName(String commit) throws IOException {
         Set<String> missing = new TreeSet<>(
                 Files.readAllLines(Path.of("../tools/src/test/resources/released", commit, "spring.txt")));

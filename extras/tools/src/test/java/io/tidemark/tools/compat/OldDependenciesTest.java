@@ -55,7 +55,7 @@ class OldDependenciesTest {
                     assertEquals(count, SampleCluster.records(client, count).size());
                 }
             }
-            new ReleasedDataTest().shouldDecodeEveryMessage(ReleasedFiles.FIRST, 22);
+            new ReleasedMessagesTest().shouldDecodeEveryMessage(ReleasedFiles.FIRST, 22);
         }
     }
 

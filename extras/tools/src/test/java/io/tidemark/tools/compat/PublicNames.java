@@ -9,6 +9,7 @@ import io.tidemark.client.Client;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.statemachine.Replicated;
 import io.tidemark.tools.CommandRun;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
@@ -30,7 +31,7 @@ final class PublicNames {
 
     private PublicNames() {}
 
-    static Set<String> collect(Path dataDirectory) throws IOException {
+    static Set<String> collect(Path directory) throws IOException {
         Set<String> names = new TreeSet<>();
         addCommand(names, "");
         CoordinationSecurity.SETTINGS.forEach(key -> names.add("security-key " + key));
@@ -53,13 +54,16 @@ final class PublicNames {
                         .brokerId(1)
                         .port(0)
                         .lanes(1)
-                        .dataDirectory(dataDirectory)
+                        .dataDirectory(directory.resolve("broker"))
                         .coordination("local:")
                         .build());
                 Client client = Client.connect(broker.address())) {
             client.admin().createTopic("orders", 1, 1);
             broker.counters().keySet().forEach(name -> names.add("counter " + name));
             client.admin().brokerCounters(1).keySet().forEach(name -> names.add("admin-counter " + name));
+            try (Replicated<String, String> host = new SampleAccount(directory.resolve("account.db")).start(broker)) {
+                host.metrics().forEach(metric -> names.add("machine-metric " + metric.name() + " " + metric.type()));
+            }
         }
         return names;
     }

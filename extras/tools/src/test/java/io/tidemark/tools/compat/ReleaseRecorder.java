@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
 final class ReleaseRecorder {
@@ -20,53 +21,69 @@ final class ReleaseRecorder {
                     + "|coordination\\.zk\\.embedded|remote\\.s3"
                     + "|security|metrics|migration|junit|micrometer|statemachine)\\.[^.]+|wire\\.ErrorCode)");
 
+    private static final String CHILD = "--child";
+    private static final List<String> TEXT_FILES = List.of("api", "names", "frames", "configurations");
+    private static final List<String> CLUSTERS = List.of("clean", "killed", "zookeeper");
+    private static final List<String> FILES = Stream.of(
+                    TEXT_FILES,
+                    CLUSTERS,
+                    List.of("access", "standalone", "settings", "named", "archive"),
+                    List.of("embedded", "members", "transactions", "digests"))
+            .flatMap(List::stream)
+            .toList();
+    private static final List<String> KILLED = List.of("killed", "settings", "named", "archive", "transactions");
+
     private ReleaseRecorder() {}
 
     /**
-     * Takes the output directory. Child processes get a second argument, the name of their sample. With
-     * {@code configurations} or {@code access}, only that file is added.
+     * Takes the output directory, and optionally the names of the files to record, without their extensions. Each file
+     * is recorded by a child process, so that a sample can end with a kill.
      */
     public static void main(String[] args) throws Exception {
-        Path output = Path.of(args[0]);
-        if (args.length > 1) {
-            switch (args[1]) {
-                case "configurations" ->
-                    Files.writeString(output.resolve("configurations.txt"), SampleConfigurations.record());
-                case "access" -> recordAccess(output);
-                case "embedded" -> runEnsemble(output);
-                case "settings" -> {
-                    SampleSettings.write(output);
-                    kill();
-                }
-                default -> runCluster(output, args[1]);
-            }
+        if (args[0].equals(CHILD)) {
+            write(args[1], Path.of(args[2]), Path.of(args[3]));
             return;
         }
+        Path output = Path.of(args[0]);
         Path scratch = Files.createTempDirectory("tidemark-release");
-        Files.write(output.resolve("api.txt"), api());
-        Files.write(output.resolve("names.txt"), PublicNames.collect(scratch.resolve("names")));
-        Files.write(output.resolve("frames.txt"), SampleFrames.everyMessage());
-        for (String sample : List.of("clean", "killed", "zookeeper")) {
-            record(scratch.resolve(sample), sample, output.resolve(sample + ".zip"));
+        for (String name : args.length > 1 ? List.of(args).subList(1, args.length) : FILES) {
+            Path directory = Files.createDirectory(scratch.resolve(name));
+            runChild(name, directory, Files.createDirectory(scratch.resolve(name + "-scratch")));
+            Path text = directory.resolve(name + ".txt");
+            if (TEXT_FILES.contains(name)) {
+                Files.copy(text, output.resolve(text.getFileName()));
+            } else {
+                if (CLUSTERS.contains(name)) {
+                    listEntries(directory, name);
+                }
+                zip(directory, output.resolve(name + ".zip"));
+            }
         }
-        for (String sample : List.of("embedded", "settings")) {
-            runChild(scratch.resolve(sample), sample);
-            zip(scratch.resolve(sample), output.resolve(sample + ".zip"));
-        }
-        Path standalone = Files.createDirectory(scratch.resolve("standalone"));
-        SampleStandalone.write(standalone);
-        zip(standalone, output.resolve("standalone.zip"));
-        runChild(output, "configurations");
-        recordAccess(output);
         Directories.delete(scratch);
     }
 
-    private static void recordAccess(Path output) throws IOException {
-        Path scratch = Files.createTempDirectory("tidemark-access");
-        Path files = Files.createDirectory(scratch.resolve("files"));
-        SampleAccess.write(files, scratch);
-        zip(files, output.resolve("access.zip"));
-        Directories.delete(scratch);
+    private static void write(String name, Path directory, Path scratch) throws Exception {
+        switch (name) {
+            case "api" -> Files.write(directory.resolve("api.txt"), api());
+            case "names" -> Files.write(directory.resolve("names.txt"), PublicNames.collect(scratch));
+            case "frames" -> Files.write(directory.resolve("frames.txt"), SampleFrames.everyMessage());
+            case "configurations" ->
+                Files.writeString(directory.resolve("configurations.txt"), SampleConfigurations.record());
+            case "clean", "killed", "zookeeper" -> runCluster(directory, name);
+            case "access" -> SampleAccess.write(directory, scratch);
+            case "standalone" -> SampleStandalone.write(directory);
+            case "settings" -> SampleSettings.write(directory);
+            case "named" -> SampleNamedLogs.write(directory);
+            case "archive" -> SampleArchive.write(directory, scratch);
+            case "embedded" -> runEnsemble(directory);
+            case "members" -> SampleMembers.write(directory);
+            case "transactions" -> SampleTransactions.write(directory);
+            case "digests" -> SampleAccount.write(directory, scratch);
+            default -> throw new IllegalArgumentException("unknown file: name=" + name + "; use one of " + FILES);
+        }
+        if (KILLED.contains(name)) {
+            kill();
+        }
     }
 
     private static List<String> api() {
@@ -84,7 +101,7 @@ final class ReleaseRecorder {
                         .toList();
     }
 
-    private static void runChild(Path directory, String sample) throws Exception {
+    private static void runChild(String name, Path directory, Path scratch) throws Exception {
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
@@ -92,23 +109,24 @@ final class ReleaseRecorder {
                         "-cp",
                         System.getProperty("java.class.path"),
                         ReleaseRecorder.class.getName(),
+                        CHILD,
+                        name,
                         directory.toString(),
-                        sample)
+                        scratch.toString())
                 .inheritIO()
                 .start();
-        assertEquals(sample.equals("killed") || sample.equals("settings") ? 128 + 9 : 0, child.waitFor());
+        assertEquals(KILLED.contains(name) ? 128 + 9 : 0, child.waitFor(), name);
     }
 
-    private static void record(Path directory, String sample, Path archive) throws Exception {
-        runChild(directory, sample);
-        // Opening a store changes its files, so its entries are listed from a copy.
+    /** Opening a coordination store changes its files, so its entries are listed from a copy. */
+    private static void listEntries(Path directory, String sample) throws Exception {
+        Path archive = directory.resolveSibling(sample + ".zip");
         zip(directory, archive);
         Path copy = Files.createDirectory(directory.resolveSibling(sample + "-copy"));
         ReleasedFiles.extract(archive, copy);
         try (SampleCluster cluster = new SampleCluster(copy, sample.equals("zookeeper"))) {
             Files.write(directory.resolve("entries.txt"), cluster.entries());
         }
-        zip(directory, archive);
     }
 
     private static void zip(Path directory, Path archive) {

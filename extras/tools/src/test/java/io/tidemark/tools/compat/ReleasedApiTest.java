@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -43,10 +44,12 @@ class ReleasedApiTest {
         assertEquals("", String.join("\n", breaks), ADVICE);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void shouldKeepEveryName(ReleasedFiles release, @TempDir Path directory) throws IOException {
-        Set<String> missing = new TreeSet<>(release.lines("names.txt"));
+    @Test
+    void shouldKeepEveryName(@TempDir Path directory) throws IOException {
+        Set<String> missing = new TreeSet<>();
+        for (ReleasedFiles release : ReleasedFiles.values()) {
+            missing.addAll(release.lines("names.txt"));
+        }
         assertTrue(missing.removeAll(PublicNames.collect(directory)));
         assertEquals(Set.of(), missing, ADVICE);
     }

@@ -1,5 +1,7 @@
 package io.tidemark.tools.compat;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +13,8 @@ import java.util.zip.ZipInputStream;
 enum ReleasedFiles {
     FIRST("6fe824b"),
     SECOND("81ed3083"),
-    THIRD("99287f3b");
+    THIRD("99287f3b"),
+    FOURTH("3d9007b3");
 
     private final String commit;
 
@@ -25,6 +28,16 @@ enum ReleasedFiles {
 
     void extract(String name, Path target) throws IOException {
         extract(path(name + ".zip"), target);
+    }
+
+    /** Later versions may add fields, but must keep the released ones. */
+    static void assertContainsInOrder(List<String> expected, List<String> actual) {
+        List<String> rest = actual;
+        for (String field : expected) {
+            int index = rest.indexOf(field);
+            assertTrue(index >= 0, () -> "missing " + field + " in " + actual);
+            rest = rest.subList(index + 1, rest.size());
+        }
     }
 
     /** Returns an input of the recorder. */

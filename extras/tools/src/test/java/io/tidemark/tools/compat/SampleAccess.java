@@ -30,6 +30,7 @@ final class SampleAccess {
     private static final List<String> USERS = List.of("alice", "zo\u00eb", "role=billing", "team=billing");
     private static final List<String> TOPICS = List.of("orders", "orders2", "audit.eu", "audit.us");
     private static final List<String> GROUPS = List.of("night shift", "reports-1", "orders");
+    private static final List<String> TRANSACTIONS = List.of("billing-1", "orders");
 
     private final Path directory;
     private final List<String> callers;
@@ -118,6 +119,7 @@ final class SampleAccess {
             for (Right right : Right.values()) {
                 applyRules(access, caller, right, ResourceType.TOPIC, TOPICS);
                 applyRules(access, caller, right, ResourceType.GROUP, GROUPS);
+                applyRules(access, caller, right, ResourceType.TRANSACTION, TRANSACTIONS);
                 applyRules(access, caller, right, ResourceType.CLUSTER, List.of(""));
             }
         }

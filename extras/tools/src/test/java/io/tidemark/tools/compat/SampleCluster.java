@@ -1,6 +1,7 @@
 package io.tidemark.tools.compat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.agrona.CloseHelper;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
@@ -187,7 +189,7 @@ final class SampleCluster implements AutoCloseable {
         return lines.stream().sorted().toList();
     }
 
-    private static String line(ConsumedRecord record) {
+    static String line(ConsumedRecord record) {
         List<String> headers = record.headers().stream()
                 .map(header -> header.key() + "=" + text(header.value()))
                 .toList();
@@ -205,6 +207,15 @@ final class SampleCluster implements AutoCloseable {
                 () -> client.admin().describeTopics().stream()
                         .flatMap(topic -> topic.partitions().stream())
                         .allMatch(partition -> partition.isr().containsAll(partition.assignment())));
+    }
+
+    /** Replication would hide a replica that was quarantined and fetched again. */
+    static void assertNothingWasQuarantined(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            assertEquals(
+                    List.of(),
+                    files.filter(file -> file.toString().endsWith("-stray")).toList());
+        }
     }
 
     /** Lists the coordination service's entries as key and value. */

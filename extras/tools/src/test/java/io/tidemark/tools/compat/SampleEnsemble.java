@@ -41,7 +41,7 @@ final class SampleEnsemble implements AutoCloseable {
     }
 
     /** A member's start and stop wait for the others. */
-    private static void inParallel(Stream<Runnable> tasks) {
+    static void inParallel(Stream<Runnable> tasks) {
         CompletableFuture.allOf(tasks.map(task -> CompletableFuture.runAsync(task, run -> new Thread(run).start()))
                         .toArray(CompletableFuture<?>[]::new))
                 .join();

@@ -51,16 +51,19 @@ final class SampleSettings {
 
     /** Returns the settings that a log stores, and its content. */
     static List<String> describe(Log log) {
-        LogConfig config = log.config();
-        List<String> lines = new ArrayList<>(List.of(
+        List<String> lines = new ArrayList<>(stored(log.config()));
+        lines.addAll(SampleStandalone.describe("content", log));
+        return lines;
+    }
+
+    static List<String> stored(LogConfig config) {
+        return List.of(
                 "cleanupPolicy " + config.cleanupPolicy().name(),
                 "retentionAge " + config.retentionAge(),
                 "retentionBytes " + config.retentionBytes(),
                 "tombstoneRetention " + config.tombstoneRetention(),
                 "dirtyRatioMin " + config.dirtyRatioMin(),
                 "compactionLagMin " + config.compactionLagMin(),
-                "compactionLagMax " + config.compactionLagMax()));
-        lines.addAll(SampleStandalone.describe("content", log));
-        return lines;
+                "compactionLagMax " + config.compactionLagMax());
     }
 }

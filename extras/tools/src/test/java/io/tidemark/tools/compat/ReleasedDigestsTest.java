@@ -1,0 +1,64 @@
+package io.tidemark.tools.compat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.coordination.Await;
+import io.tidemark.statemachine.MachineStatus;
+import io.tidemark.statemachine.Replicated;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Hosts of {@link SampleAccount} compare their results with the digests that a release recorded. */
+@Timeout(180)
+class ReleasedDigestsTest {
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void extract() throws IOException {
+        ReleasedFiles.FOURTH.extract("digests", directory);
+    }
+
+    @Test
+    void shouldAgreeAfterRestoringTheSnapshot() {
+        assertAgrees(new SampleAccount(directory.resolve("new.db")), List.of("4", "0", "5", "6", "7"));
+    }
+
+    @Test
+    void shouldAgreeAfterContinuingFromAStoredToken() {
+        assertAgrees(new SampleAccount(directory.resolve(SampleAccount.DATABASE)), List.of("6", "7"));
+    }
+
+    /** The other tests would also pass if hosts ignored the released digests. */
+    @Test
+    void shouldDivergeWithOtherResults() {
+        try (Broker broker = SampleBroker.start(directory);
+                Replicated<String, String> host = new SampleAccount(directory.resolve("new.db"), "$").start(broker)) {
+            Await.until(() -> "a divergence: " + host.status(), () -> state(host) == MachineStatus.State.DIVERGED);
+        }
+    }
+
+    private void assertAgrees(SampleAccount account, List<String> replayed) {
+        try (Broker broker = SampleBroker.start(directory);
+                Replicated<String, String> host = account.start(broker)) {
+            assertEquals(SampleAccount.BALANCE, Await.value(host.read(account::balance)));
+            assertEquals(replayed, Await.value(host.read(account::applied)));
+            assertEquals((SampleAccount.BALANCE + 2 * 8) + " \u20ac", Await.value(host.submit("8")));
+
+            // A snapshot completes only after the host has compared all earlier results.
+            Await.value(host.snapshot());
+            Await.until(() -> "a ready host: " + host.status(), () -> state(host) == MachineStatus.State.READY);
+            assertEquals(1, host.status().version());
+        }
+    }
+
+    private static MachineStatus.State state(Replicated<?, ?> host) {
+        return host.status().state();
+    }
+}

@@ -1,0 +1,69 @@
+package io.tidemark.tools.compat;
+
+import static io.tidemark.tools.compat.ReleasedFiles.assertContainsInOrder;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.tidemark.metadata.MetadataJson;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The wire frames and coordination values of a release are decoded with all their fields. */
+@Timeout(180)
+class ReleasedMessagesTest {
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @CsvSource({"FIRST,22", "SECOND,29", "THIRD,31", "FOURTH,34"})
+    void shouldDecodeEveryMessage(ReleasedFiles release, int messages) throws Exception {
+        List<String> lines = release.lines("frames.txt");
+        assertEquals(messages, lines.size());
+        for (String line : lines) {
+            List<String> columns = List.of(line.split("\t", -1));
+            assertContainsInOrder(
+                    columns.subList(2, columns.size()), SampleFrames.fields(columns.get(0), columns.get(1)));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldKeepEveryFieldOfCoordinationValues(ReleasedFiles release) throws IOException {
+        release.extract("killed", directory);
+        assertRoundTrip("/brokers/ids/.*", (key, value) -> MetadataJson.encode(MetadataJson.decodeBroker(key, value)));
+        assertRoundTrip(
+                ".*/(orders|ledger|single|table|__groups)/topic",
+                (key, value) -> MetadataJson.encode(MetadataJson.decodeTopic(key, value)));
+        assertRoundTrip(".*/state", (key, value) -> MetadataJson.encode(MetadataJson.decodePartition(key, value)));
+        assertRoundTrip(
+                "/brokers/tombstones/.*",
+                (key, value) -> MetadataJson.encode(MetadataJson.decodeTombstone(key, value)));
+        assertRoundTrip(
+                "/controller",
+                (key, value) -> MetadataJson.encodeController(MetadataJson.decodeController(key, value)));
+        assertRoundTrip(
+                "/producer_ids|/controller_epoch|/brokers/incarnations/.*",
+                (key, value) -> MetadataJson.encodeNumber(MetadataJson.decodeNumber(key, value)));
+    }
+
+    private void assertRoundTrip(String keys, BiFunction<String, byte[], byte[]> codec) throws IOException {
+        List<String[]> entries = Files.readAllLines(directory.resolve("live-entries.txt")).stream()
+                .map(line -> line.split(" ", 2))
+                .filter(entry -> entry[0].matches(keys))
+                .toList();
+        assertFalse(entries.isEmpty(), keys);
+        for (String[] entry : entries) {
+            String encoded = new String(codec.apply(entry[0], entry[1].getBytes(UTF_8)), UTF_8);
+            assertContainsInOrder(List.of(entry[1].split("[{},]+", 0)), List.of(encoded.split("[{},]+", 0)));
+        }
+    }
+}

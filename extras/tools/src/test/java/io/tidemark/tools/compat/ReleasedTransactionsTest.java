@@ -1,0 +1,131 @@
+package io.tidemark.tools.compat;
+
+import static io.tidemark.client.IsolationLevel.READ_COMMITTED;
+import static io.tidemark.client.IsolationLevel.READ_UNCOMMITTED;
+import static io.tidemark.tools.compat.SampleTransactions.OPEN_ID;
+import static io.tidemark.tools.compat.SampleTransactions.lines;
+import static io.tidemark.tools.compat.SampleTransactions.read;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.client.Client;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.Producer;
+import io.tidemark.client.TransactionDescription;
+import io.tidemark.coordination.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The transactions of {@link SampleTransactions}, as a release wrote them, stay committed, aborted or open. */
+@Timeout(180)
+class ReleasedTransactionsTest {
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void extract() throws IOException {
+        ReleasedFiles.FOURTH.extract("transactions", directory);
+    }
+
+    @Test
+    void shouldKeepTheOpenTransactionAfterACleanStopUntilItsSuccessorStarts() throws IOException {
+        try (Broker broker = SampleBroker.start(directory.resolve("closed"))) {
+            Client client = broker.client();
+            List<ConsumedRecord> stored = read(client, READ_UNCOMMITTED);
+            assertEquals(expected("closed/records.txt"), lines(stored));
+            assertEquals(expected("closed/transactions.txt"), SampleTransactions.describe(client.admin()));
+            TransactionDescription open = client.admin().describeTransaction(OPEN_ID);
+            assertEquals("Ongoing", open.state());
+            assertEquals(committed(beforeTheOpenTransaction(stored)), lines(read(client, READ_COMMITTED)));
+
+            assertContinuesWithoutTheOpenTransaction(client, stored);
+
+            TransactionDescription next = client.admin().describeTransaction(OPEN_ID);
+            assertEquals(open.producerId(), next.producerId());
+            assertTrue(next.producerEpoch() > open.producerEpoch());
+        }
+    }
+
+    /** A copy of a killed broker's directory may lack records, so the coordinator aborts what was open. */
+    @Test
+    void shouldKeepEveryOutcomeAndAbortTheOpenTransactionAfterAKill() throws IOException {
+        try (Broker broker = SampleBroker.start(directory.resolve("killed"))) {
+            Client client = broker.client();
+            awaitState(client, "CompleteAbort");
+            List<ConsumedRecord> stored = read(client, READ_UNCOMMITTED);
+            assertEquals(expected("killed/records.txt"), lines(stored));
+            assertEquals(
+                    withoutTheOpenId(expected("killed/transactions.txt")),
+                    withoutTheOpenId(SampleTransactions.describe(client.admin())));
+            assertEquals(committed(stored), lines(read(client, READ_COMMITTED)));
+
+            assertContinuesWithoutTheOpenTransaction(client, stored);
+        }
+    }
+
+    /** Commits with a new producer that has the id of the open transaction, which aborts that transaction. */
+    private static void assertContinuesWithoutTheOpenTransaction(Client client, List<ConsumedRecord> stored) {
+        try (Producer successor = SampleTransactions.producer(client, OPEN_ID)) {
+            SampleTransactions.begin(successor, "committed");
+            successor.commitTransaction();
+        }
+        awaitState(client, "CompleteCommit");
+
+        List<ConsumedRecord> all = read(client, READ_UNCOMMITTED);
+        assertEquals(stored.size() + SampleTransactions.PARTITIONS.size(), all.size());
+        assertEquals(committed(all), lines(read(client, READ_COMMITTED)));
+        assertEquals(
+                SampleTransactions.COMMITTED_OFFSET,
+                client.admin()
+                        .listConsumerGroupOffsets(SampleTransactions.GROUP)
+                        .get(SampleTransactions.INPUT)
+                        .offset());
+    }
+
+    private static void awaitState(Client client, String state) {
+        Await.until(
+                () -> state + ": " + client.admin().describeTransaction(OPEN_ID),
+                () -> client.admin().describeTransaction(OPEN_ID).state().equals(state));
+    }
+
+    private static List<String> withoutTheOpenId(List<String> lines) {
+        return lines.stream().filter(line -> !line.startsWith(OPEN_ID)).toList();
+    }
+
+    private List<String> expected(String name) throws IOException {
+        return Files.readAllLines(directory.resolve(name));
+    }
+
+    private static List<ConsumedRecord> beforeTheOpenTransaction(List<ConsumedRecord> records) {
+        Set<Integer> blocked = new HashSet<>();
+        List<ConsumedRecord> stable = new ArrayList<>();
+        for (ConsumedRecord record : records) {
+            if (outcome(record).equals("open")) {
+                blocked.add(record.partition());
+            } else if (!blocked.contains(record.partition())) {
+                stable.add(record);
+            }
+        }
+        return stable;
+    }
+
+    private static List<String> committed(List<ConsumedRecord> records) {
+        return lines(records.stream()
+                .filter(record -> Set.of("committed", "plain").contains(outcome(record)))
+                .toList());
+    }
+
+    private static String outcome(ConsumedRecord record) {
+        return SampleCluster.text(record.key());
+    }
+}
