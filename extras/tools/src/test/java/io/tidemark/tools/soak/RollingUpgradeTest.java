@@ -79,18 +79,16 @@ class RollingUpgradeTest {
             oldClients.awaitLine(GroupLoad.STARTED, Server.TIMEOUT);
             load.start(RECORDS_PER_SECOND);
             Recovery recovery = new Recovery(cluster, client.admin(), load);
-            recovery.awaitInMixedCluster();
+            recovery.await();
             replace(cluster, 1, current, recovery);
             // A broker of the previous release must be able to recover from a crash beside a new one.
             cluster.broker(3).kill();
             cluster.restart(3);
-            recovery.awaitInMixedCluster();
+            recovery.await();
             replace(cluster, 2, current, recovery);
             replace(cluster, 3, current, recovery);
-            recovery.await();
             // The new version also restarts on what it has written.
             replace(cluster, 1, current, recovery);
-            recovery.await();
 
             Files.createFile(stop);
             assertEquals(List.of(), load.finish().examples());
@@ -107,6 +105,6 @@ class RollingUpgradeTest {
         cluster.broker(id).terminate();
         cluster.start(id, current);
         cluster.broker(id).awaitReady(Server.TIMEOUT);
-        recovery.awaitInMixedCluster();
+        recovery.await();
     }
 }
