@@ -254,21 +254,10 @@ final class SimRun {
     }
 
     private void awaitConvergence(SimCluster cluster) {
-        // A follower that flushes every batch can be slow. Keep waiting while it makes progress.
-        long committedBefore;
-        do {
-            committedBefore = committed(cluster);
-            if (cluster.await(HEAL_BOUND_NS, () -> hasConverged(cluster))) {
-                return;
-            }
-        } while (committed(cluster) > committedBefore);
-        throw new SimViolation("L-04", "the cluster does not converge: " + whyNotConverged(cluster));
-    }
-
-    private static long committed(SimCluster cluster) {
-        return cluster.oracle().models().values().stream()
-                .mapToLong(PartitionModel::committedEnd)
-                .sum();
+        // A follower that flushes every batch or is throttled can need longer than the bound.
+        if (!new Progress(cluster).await(HEAL_BOUND_NS, () -> hasConverged(cluster))) {
+            throw new SimViolation("L-04", "the cluster does not converge: " + whyNotConverged(cluster));
+        }
     }
 
     private void require(

@@ -1,0 +1,57 @@
+package io.tidemark.sim;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Tells a slow cluster from a stalled one. The cluster makes progress when it commits records, or when a replica copies
+ * committed records beyond the highest offset that it has reached during this wait. A replica that truncates its log
+ * and copies the same records again makes no progress, and neither does a leader that appends without committing.
+ */
+final class Progress {
+    private final SimCluster cluster;
+    private final Map<Mirror, Long> highestCopied = new HashMap<>();
+    private final Map<PartitionModel, Long> highestCommitted = new HashMap<>();
+    private boolean hasAdvanced;
+
+    Progress(SimCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Runs until the condition holds. Returns false after a whole period without progress. */
+    boolean await(long periodNs, BooleanSupplier condition) {
+        observe();
+        do {
+            hasAdvanced = false;
+            boolean holds = cluster.await(periodNs, () -> {
+                observe();
+                return condition.getAsBoolean();
+            });
+            if (holds) {
+                return true;
+            }
+        } while (hasAdvanced);
+        return false;
+    }
+
+    private void observe() {
+        Map<Integer, PartitionModel> models = cluster.oracle().models();
+        models.values().forEach(model -> raise(highestCommitted, model, model.committedEnd()));
+        for (SimBroker broker : cluster.brokers()) {
+            for (Mirror mirror : cluster.oracle().mirrors(broker.id)) {
+                PartitionModel model = models.get(mirror.partition);
+                if (model != null) {
+                    raise(highestCopied, mirror, Math.min(mirror.end(), model.committedEnd()));
+                }
+            }
+        }
+    }
+
+    private <K> void raise(Map<K, Long> highest, K key, long offset) {
+        if (offset > highest.getOrDefault(key, 0L)) {
+            highest.put(key, offset);
+            hasAdvanced = true;
+        }
+    }
+}
