@@ -134,12 +134,12 @@ final class SimBroker {
             EpochClock epochClock = world.epochClock(machine);
             SplittableRandom random = new SplittableRandom(world.random().nextLong());
             TransportFactory transports = cluster.network().factory(this);
-            SimDisk files = new SimDisk(
+            FileSystem files = cluster.diskWrapper.apply(new SimDisk(
                     disk,
                     new SplittableRandom(world.random().nextLong()),
                     world.parameters().ignoresCase(),
                     cluster.oracle().sometimes(),
-                    restores);
+                    restores));
             BrokerAgents.Dependencies dependencies = new BrokerAgents.Dependencies(
                     nanoClock,
                     epochClock,

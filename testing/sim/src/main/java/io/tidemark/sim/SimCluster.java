@@ -1,9 +1,11 @@
 package io.tidemark.sim;
 
 import io.tidemark.client.NewTopic;
+import io.tidemark.log.io.FileSystem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
@@ -33,6 +35,8 @@ final class SimCluster implements AutoCloseable {
     String clientRack = "";
     /** Whether the topic under load recovers with a majority. Set before the brokers start. */
     boolean hasMajorityRule;
+    /** Wraps the disk of each broker process that starts later. */
+    UnaryOperator<FileSystem> diskWrapper = UnaryOperator.identity();
 
     private final History history = new History();
     private final Oracle oracle;

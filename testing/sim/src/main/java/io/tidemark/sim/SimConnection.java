@@ -283,6 +283,9 @@ final class SimConnection implements Connection {
         }
         byte[] all = unflushed.toByteArray();
         unflushed.reset();
+        if (all.length > 0) {
+            transport.network().countSocketWrite();
+        }
         int at = 0;
         while (at < all.length) {
             int count = Math.min(

@@ -54,6 +54,8 @@ final class SimNetwork {
     private int nextPort = 9000;
     private long lastId;
     private long framesSent;
+    private long socketWrites;
+    private long polls;
 
     private record Listener(SimTransport transport, Function<Connection, ConnectionHandler> acceptor) {}
 
@@ -90,6 +92,24 @@ final class SimNetwork {
 
     void countFrame() {
         framesSent++;
+    }
+
+    /** Returns how often a connection was flushed with something to send. */
+    long socketWrites() {
+        return socketWrites;
+    }
+
+    void countSocketWrite() {
+        socketWrites++;
+    }
+
+    /** Returns how often an agent polled its transport. */
+    long polls() {
+        return polls;
+    }
+
+    void countPoll() {
+        polls++;
     }
 
     void cut(String from, String to) {

@@ -139,6 +139,7 @@ class SimProcess {
         private long plannedNs = Long.MAX_VALUE;
         private long parkNs;
         private long stalledUntilNs;
+        private boolean isParked;
         private boolean stopped;
 
         private SimAgent(Agent agent, Runnable park) {
@@ -201,6 +202,10 @@ class SimProcess {
                 plan(stalledUntilNs - atNs);
                 return;
             }
+            if (isParked) {
+                isParked = false;
+                world.countWakeUp();
+            }
             int[] work = new int[1];
             within(() -> work[0] = doWork());
             if (dead || stopped) {
@@ -217,6 +222,7 @@ class SimProcess {
             }
             parkNs = IDLE_MAX_NS;
             within(park);
+            isParked = true;
             plan(Math.max(world.stepDelayNs(machine), parkNs));
         }
 

@@ -68,6 +68,7 @@ final class SimTransport implements Transport {
         if (running) {
             throw new IllegalStateException("transport polled by one of its own handlers: transport=" + name);
         }
+        network.countPoll();
         running = true;
         try {
             int count = inbox.size();

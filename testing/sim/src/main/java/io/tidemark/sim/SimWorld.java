@@ -18,6 +18,7 @@ final class SimWorld {
     private final TraceHash trace;
     private final Parameters parameters;
     private SimProcess.@Nullable SimAgent running;
+    private long wakeUps;
 
     SimWorld(long seed, Parameters parameters, boolean traces) {
         scheduler = new SimScheduler(seed ^ 0x5eed0001L);
@@ -71,6 +72,15 @@ final class SimWorld {
 
     long stepDelayNs(SimMachine machine) {
         return (STEP_MIN_NS + random.nextLong(parameters.stepMaxNs())) * machine.slowness;
+    }
+
+    /** Returns how often a parked agent ran again, because it was woken or its timeout had passed. */
+    long wakeUps() {
+        return wakeUps;
+    }
+
+    void countWakeUp() {
+        wakeUps++;
     }
 
     SimProcess.@Nullable SimAgent running() {
