@@ -13,6 +13,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.Work;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -23,8 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Limits the file calls and allocation of a standalone log's operations, so that added work fails without any timing.
  * The test thread runs maintenance and the clocks stand still, so the calls are the same in every run. The heap limits
- * hold without escape analysis. Those of appends allow for the index pages and mappings of a growing log, but not for
- * an object of 16 bytes per append.
+ * hold without escape analysis.
  */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "logs do not map their segments there")
 class LogWorkTest {
@@ -70,14 +70,14 @@ class LogWorkTest {
     void shouldAppendARecord() {
         measure("append a record", log -> log.append(value))
                 .assertAtMost(FILE_CALLS, 0)
-                .assertAtMost(HEAP_BYTES, 8);
+                .assertAtMost(HEAP_BYTES, 0);
     }
 
     @Test
     void shouldAppendASmallBatch() {
         measure("append a batch of 10 records", appendingBatch(10))
                 .assertAtMost(FILE_CALLS, 0.01)
-                .assertAtMost(HEAP_BYTES, 18);
+                .assertAtMost(HEAP_BYTES, 0);
     }
 
     // A batch of several KiB is written with a call instead of through the mapping.
@@ -85,7 +85,7 @@ class LogWorkTest {
     void shouldAppendALargeBatch() {
         measure("append a batch of 100 records", appendingBatch(100))
                 .assertAtMost(FILE_CALLS, 1.05)
-                .assertAtMost(HEAP_BYTES, 27);
+                .assertAtMost(HEAP_BYTES, 0);
     }
 
     @Test
@@ -111,7 +111,7 @@ class LogWorkTest {
             final byte[] large = new byte[1024];
             new Work("append the first 128 MiB")
                     .count(this::fileCounters, 1, () -> {
-                        while (log.sizeBytes() < 127 << 20) {
+                        while (log.sizeBytes() < 128 << 20) {
                             log.maintain();
                             repeat(log, each -> each.append(large));
                         }
@@ -135,10 +135,11 @@ class LogWorkTest {
 
     /**
      * Counts the caller's work, without the maintenance between the rounds. Counting calls allocates, so the heap is
-     * measured on a second log.
+     * measured on a second log. Its median round counts, because the JVM and a growing log allocate now and then.
      */
     private Work measure(String name, Consumer<Log> operation) {
         final Work work = new Work(name);
+        final long[] heapBytes = new long[ROUNDS];
         try (Log forCalls = openShared("calls", counted.wrap(new OrdinaryDisk()));
                 Log forHeap = openShared("heap", new OrdinaryDisk())) {
             // The first operations load classes, and open and map files.
@@ -150,9 +151,11 @@ class LogWorkTest {
                 work.count(this::fileCounters, OPERATIONS_PER_ROUND, () -> repeat(forCalls, operation));
                 final long before = threads.getCurrentThreadAllocatedBytes();
                 repeat(forHeap, operation);
-                work.add(HEAP_BYTES, threads.getCurrentThreadAllocatedBytes() - before);
+                heapBytes[i] = threads.getCurrentThreadAllocatedBytes() - before;
             }
         }
+        Arrays.sort(heapBytes);
+        work.add(HEAP_BYTES, heapBytes[ROUNDS / 2] * ROUNDS);
         return work;
     }
 
