@@ -22,22 +22,13 @@ record Recovery(SoakCluster cluster, Admin admin, CheckedLoad load) {
     private static final int CONSECUTIVE_CHECKS = 4;
 
     void await() {
-        await(cluster.service() instanceof EmbeddedMembers);
-    }
-
-    /** Leaves out the embedded members, because those of 0.3 do not report their state. */
-    void awaitInMixedCluster() {
-        await(false);
-    }
-
-    private void await(boolean checksMembers) {
         long startNs = Machine.nanoTime();
         int passed = 0;
         while (passed < CONSECUTIVE_CHECKS) {
             Machine.delay(Duration.ofMillis(300));
             cluster.requireNoCrash();
             load.requireNoFailure();
-            List<String> problems = problems(startNs, checksMembers);
+            List<String> problems = problems(startNs);
             passed = problems.isEmpty() ? passed + 1 : 0;
             if (passed == 0 && Machine.nanoTime() - startNs > Server.TIMEOUT.toNanos()) {
                 throw new CommandFailure("the cluster did not recover: timeout=" + Server.TIMEOUT.toSeconds() + "s; "
@@ -46,7 +37,7 @@ record Recovery(SoakCluster cluster, Admin admin, CheckedLoad load) {
         }
     }
 
-    private List<String> problems(long sinceNs, boolean checksMembers) {
+    private List<String> problems(long sinceNs) {
         List<String> problems = new ArrayList<>();
         if (!load.gaps().allAcknowledgedSince(sinceNs)) {
             problems.add("a partition acknowledges no records: " + load.progress());
@@ -56,7 +47,7 @@ record Recovery(SoakCluster cluster, Admin admin, CheckedLoad load) {
             if (view.brokers().size() < FaultPlan.NODES) {
                 problems.add("a broker is not registered: brokers=" + view.brokers());
             }
-            if (checksMembers) {
+            if (cluster.service() instanceof EmbeddedMembers) {
                 for (int id : SoakCluster.IDS) {
                     List<EnsembleMember> members = admin.ensembleMembers(id);
                     if (members.stream()
