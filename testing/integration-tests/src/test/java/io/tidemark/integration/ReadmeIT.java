@@ -4,10 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.FreePorts;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,23 +15,26 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.PrimitiveIterator;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the programs and commands of the README and the tutorial in Bash, on the packaged jars. */
+@Tag("slow")
 final class ReadmeIT {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     private static final long TIMEOUT_SECONDS = 240;
     private static final Pattern BLOCK = Pattern.compile("(?s)```(java|sh|text)\n(.*?)```");
+    private static final Pattern DEMO_OUTPUT = Pattern.compile("(?s)```text\n[^`]*result: OK");
     private static final Pattern PORT = Pattern.compile("\\b1\\d{4}\\b");
+    private static final String SIMULATION = "(?m)^\\./tidemark simulate .*\n";
     private static final String END_OF_BLOCK = "end-of-block";
 
     /** Stops at the first failed command. Status 143 is what {@code wait} returns for a JVM after SIGTERM. */
@@ -59,14 +61,34 @@ final class ReadmeIT {
     }
 
     @Test
+    @Tag("sample-readme")
     void shouldRunTheReadme() throws Exception {
-        run(Files.readString(ROOT.resolve("README.md"))
+        // The demo's figures differ from run to run, and so do the brokers that it names.
+        String page = DEMO_OUTPUT
+                .matcher(Files.readString(ROOT.resolve("README.md")))
+                .replaceFirst(output -> output.group().replaceAll("\\(.*\\)|(?<=of the kill, ).*|\\d[\\d,.]*", "..."));
+
+        run(page
                 // The build that runs this test has done both.
-                .replaceAll("(?m)^(mvn|\\./verify) .*\n", "")
-                .replace("tidemark demo", "tidemark demo --records 20000")
-                .replaceAll("--seeds \\d+", "--seeds 1")
-                // One that a scenario detects. MutantTest runs them all.
-                .replace("--mutant all", "--mutant high-watermark-over-stored-isr-only"));
+                .replaceAll("(?m)^(mvn .*|\\./verify)\n", "")
+                .replaceAll(SIMULATION, "")
+                .replace("tidemark demo", "tidemark demo --records 20000"));
+    }
+
+    @Test
+    void shouldRunTheSimulationsOfTheReadme() throws Exception {
+        String commands = Pattern.compile(SIMULATION)
+                .matcher(Files.readString(ROOT.resolve("README.md")))
+                .results()
+                .map(MatchResult::group)
+                .collect(Collectors.joining());
+
+        String output = bash(PRELUDE
+                + commands.replaceAll("--seeds \\d+", "--seed 1")
+                        // One that a scenario detects. MutantTest runs them all.
+                        .replace("--mutant all", "--mutant high-watermark-over-stored-isr-only"));
+
+        assertTrue(output.contains("mutants 1, killed 1"), output);
     }
 
     @Test
@@ -140,23 +162,10 @@ final class ReadmeIT {
         }
     }
 
-    /** Uses ports below the ephemeral range, so that no other socket is given one while its server is down. */
     private static String withFreePorts(String page) {
-        PrimitiveIterator.OfInt free = IntStream.range(
-                        20_000 + (int) (ProcessHandle.current().pid() % 10_000), 32_768)
-                .filter(ReadmeIT::isFree)
-                .iterator();
         Map<String, String> ports = new HashMap<>();
         return PORT.matcher(page)
-                .replaceAll(port -> ports.computeIfAbsent(port.group(), unused -> String.valueOf(free.nextInt())));
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return socket.isBound();
-        } catch (IOException e) {
-            return false;
-        }
+                .replaceAll(port -> ports.computeIfAbsent(port.group(), unused -> String.valueOf(FreePorts.next())));
     }
 
     private void linkAllExcept(String directory, String... excluded) throws IOException {
