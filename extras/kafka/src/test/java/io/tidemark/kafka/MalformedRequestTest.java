@@ -44,6 +44,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,10 +112,21 @@ class MalformedRequestTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, -1, Integer.MIN_VALUE, Integer.MAX_VALUE, (16 << 20) + 1})
+    @ValueSource(ints = {0, -1, Integer.MIN_VALUE, Integer.MAX_VALUE, (256 << 20) + 1})
     void shouldRejectAnInvalidSize(int size) {
         try (KafkaSocket socket = cluster.connect(1)) {
             socket.write(ByteBuffer.allocate(Integer.BYTES).putInt(size).array());
+            assertTrue(socket.isClosedByBroker());
+        }
+    }
+
+    // Only a Produce request may be this large, so the broker needs the request's header to decide.
+    @Test
+    void shouldRejectALargeRequestAfterItsHeader() {
+        try (KafkaSocket socket = cluster.connect(1)) {
+            socket.write(
+                    ByteBuffer.allocate(Integer.BYTES).putInt((16 << 20) + 1).array());
+            socket.write(KafkaSocket.encode(MetadataApiTest.request("orders"), 12, 0));
             assertTrue(socket.isClosedByBroker());
         }
     }
@@ -144,6 +156,7 @@ class MalformedRequestTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSurviveRandomRequestsOfEveryVersion() {
         long seed = Long.getLong("seed", 1);
         System.out.println("MalformedRequestTest: seed=" + seed);
