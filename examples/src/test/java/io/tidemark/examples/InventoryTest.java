@@ -6,11 +6,13 @@ import io.tidemark.examples.Inventory.Receipt;
 import io.tidemark.sim.Linearizability;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs the inventory in three processes with embedded ZooKeeper and 128 MiB of heap each. */
 @Timeout(300)
+@Tag("slow")
 final class InventoryTest {
     @Test
     void shouldSellExactlyTheStockInALinearizableHistory() throws Exception {

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.RemoteLog;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the example, which checks the restored log itself. */
+@Tag("slow")
 final class LogRescueTest {
     @Test
     void shouldRestoreTheLogOfAKilledWriter(@TempDir Path root) throws Exception {

@@ -12,11 +12,13 @@ import java.sql.Statement;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Kills a host that keeps its state in SQLite while it applies, commits and writes snapshots. */
 @Timeout(600)
+@Tag("slow")
 final class StoredInventoryTest {
     private static final long SEED = Long.getLong("tidemark.seed", 1);
     private static final int KILLS = Boolean.getBoolean("tidemark.long") ? 40 : 3;

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Crashes at each step of uploads, local deletion and a restore. A step is a change of a file, or the moment before or
  * after a request to the store. The gate takes a sample of the steps.
  */
+@Tag("slow")
 class ArchiveCrashTest {
     private static final int STRIDE = Boolean.getBoolean("tidemark.long") ? 1 : 7;
     private static final Path DATA = Path.of("/data");

@@ -121,6 +121,7 @@ class BackgroundFlushTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldAbsorbABurstForFiveSecondsAndThenFlushRegularly(@TempDir Path large) {
         final byte[] value = new byte[1_000_000];
         final LogStoreConfig config =

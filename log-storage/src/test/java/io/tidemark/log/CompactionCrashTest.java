@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Interrupts a compaction that merges segments, rewrites single ones and removes tombstones, at each I/O step. */
 @Tag("windows")
+@Tag("sample-windows")
 class CompactionCrashTest {
     private static final long SEED = 19;
 
@@ -127,6 +128,7 @@ class CompactionCrashTest {
 
     @ParameterizedTest
     @MethodSource("steps")
+    @Tag("slow")
     void shouldLoseNothingWhenOneCallFails(int step) throws IOException {
         final IOException error = new IOException("injected");
         for (final IOException failure :

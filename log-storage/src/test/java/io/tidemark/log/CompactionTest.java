@@ -54,6 +54,7 @@ class CompactionTest {
 
     @ParameterizedTest
     @EnumSource(Compression.class)
+    @Tag("slow")
     void shouldMatchModelWithSmallKeyMap(Compression compression) {
         final SplittableRandom random = new SplittableRandom(compression.label().hashCode());
         table.builder.compression(compression);

@@ -22,6 +22,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -168,6 +169,7 @@ class CompressionTest {
 
     // The limit that leader and reader share: 64 MiB, whatever the size of the batch.
     @Test
+    @Tag("slow")
     void shouldRejectABombAsLeaderAndAsReader() {
         // The record's fields before and after the value take 13 bytes.
         final byte[] most = new byte[Compression.DECOMPRESSED_BYTES_MAX - 13];
@@ -196,6 +198,7 @@ class CompressionTest {
     // Compressed bytes that were changed under a good checksum: only our exception, never more memory than allowed.
     @ParameterizedTest
     @EnumSource(value = Compression.class, mode = Mode.EXCLUDE, names = "NONE")
+    @Tag("slow")
     void shouldSurviveHostileCompressedBytes(Compression compression) {
         final long seed = Long.getLong("tidemark.seed", 41);
         System.err.println("seed=" + seed + "; replay: -Dtest=CompressionTest -Dtidemark.seed=" + seed);
@@ -288,6 +291,7 @@ class CompressionTest {
 
     // Without the libraries the module works; a codec that needs one says which artifact to add.
     @Test
+    @Tag("slow")
     void shouldNameTheArtifactThatIsMissing() throws IOException, InterruptedException {
         final String classPath = Arrays.stream(
                         System.getProperty("java.class.path").split(File.pathSeparator))

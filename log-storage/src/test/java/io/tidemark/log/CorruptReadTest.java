@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -181,6 +182,7 @@ class CorruptReadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void shouldNoticeAChangedHeader(boolean isCompacted) throws IOException {
         write(isCompacted, 0);
         final SplittableRandom random = new SplittableRandom(SEED);
@@ -251,6 +253,7 @@ class CorruptReadTest {
 
     @ParameterizedTest
     @ValueSource(ints = {6, 7, 11, 16, 26, 100})
+    @Tag("slow")
     void shouldIgnoreCorruptionBelowTheLogStart(int index) throws IOException {
         write(false, 8);
         for (final Stored batch : List.of(batches.get(0), batches.get(5))) {

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * crash image must recover to a state that meets the guarantees given.
  */
 @Tag("windows")
+@Tag("slow")
 class CrashTest {
     private static final String SEED = "tidemark.crash.seed";
 
@@ -137,6 +138,7 @@ class CrashTest {
 
     // D-01, D-04: a batch that was being written when the process died is truncated, on either write path.
     @Test
+    @Tag("sample-crash")
     void shouldRecoverFromACrashAtEveryStepWithBatchesOfAllSizes() {
         final LogConfig config = LogConfig.builder()
                 .segmentBytes(32 * 1024)

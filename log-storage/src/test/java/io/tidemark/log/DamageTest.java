@@ -19,6 +19,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * replaces it by an older copy. Every reader must get all records or an error, and salvage must keep all records
  * outside the damaged batches. {@link Case#isUndetectable} has the exceptions that the format forces.
  */
+@Tag("slow")
 class DamageTest {
     private static final boolean IS_WHOLE = Boolean.getBoolean("tidemark.long");
     private static final long SEED = Long.getLong("tidemark.damage.seed", 1);

@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compressed batches in a JVM whose heap is smaller than their records. */
+@Tag("slow")
 class DecompressedMemoryTest {
     private static final int HUGE = Compression.DECOMPRESSED_BYTES_MAX - 200;
     private static final LogConfig CONFIG = LogConfig.builder()

@@ -399,6 +399,7 @@ class DurabilityTest {
 
     // D-01, D-05: with buffered appends, a crash at any step leaves a prefix with all flushed records.
     @Test
+    @Tag("slow")
     void shouldRecoverGatheredBatchesFromACrashAtEveryStep() throws IOException {
         final LogConfig config = small(LogDurability.FSYNCED).build();
         for (int step = 1; ; step += CrashWalk.STEPS) {

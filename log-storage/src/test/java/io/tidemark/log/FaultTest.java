@@ -157,6 +157,7 @@ class FaultTest {
 
     // D-05, D-06, D-07, ST-07, ST-08: EIO at every call; the pages of a failed fsync are clean but not durable.
     @Test
+    @Tag("slow")
     void shouldKeepItsPromisesWhenAnyCallFails() {
         walk(FaultTest::script, () -> new IOException("Input/output error"));
         walk(FaultTest::shrinking, () -> new IOException("Input/output error"));
@@ -164,6 +165,7 @@ class FaultTest {
 
     // ST-09, ST-16: ENOSPC at every call.
     @Test
+    @Tag("slow")
     void shouldKeepItsPromisesWhenAnyCallFindsNoSpace() {
         walk(FaultTest::script, () -> new NoSpaceException("No space left on device"));
         walk(FaultTest::shrinking, () -> new NoSpaceException("No space left on device"));

@@ -91,6 +91,7 @@ class FormatLogTest {
 
     // At each step the process is killed, or the power fails. The next process recovers the log, and is killed too.
     @Test
+    @Tag("slow")
     void shouldReadWhatACrashLeftAtEachStep() throws IOException {
         final FaultyFileSystem whole = new FaultyFileSystem(seed);
         new CrashScript(directory.resolve("whole"), whole, CONFIG).run(FormatLogTest::everything);
@@ -163,6 +164,7 @@ class FormatLogTest {
 
     // Each rule for the end of a log is met, above and below the recovery point, whether the machine stopped or not.
     @Test
+    @Tag("slow")
     void shouldEndTheLogWhereItEndsWhateverIsWrong() throws IOException {
         final Path closed = closed();
         Files.delete(closed.resolve("tidemark.clean-stop"));

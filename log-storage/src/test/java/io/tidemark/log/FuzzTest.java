@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -247,6 +248,7 @@ class FuzzTest {
     // checkpoints. Half of those with a Tidemark checksum get a valid one. The log opens or reports why not; each read
     // is correct or rejected.
     @Test
+    @Tag("slow")
     void shouldMeetHostileDirectoriesWithItsOwnExceptions() throws IOException {
         final SplittableRandom random = random();
         final Directory good = goodDirectory();

@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -195,6 +196,7 @@ class InPlaceReadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void shouldSurviveStaleCursorsAndDiskErrors(boolean isUnchecked) throws IOException, InterruptedException {
         try (ForkedJvm jvm = ForkedJvm.start(root, MisuseMain.class, List.of(root.toString(), "" + isUnchecked))) {
             jvm.awaitSuccess();

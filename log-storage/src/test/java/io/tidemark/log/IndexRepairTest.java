@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,6 +108,7 @@ class IndexRepairTest {
 
     @ParameterizedTest
     @EnumSource(Corruption.class)
+    @Tag("slow")
     void shouldServeTheSameWhenADerivedFileIsCorrupt(Corruption corruption) throws IOException {
         for (final String suffix : DERIVED) {
             final int count = files(good, suffix).size();
@@ -125,6 +127,7 @@ class IndexRepairTest {
     // ST-13: the last segment is empty, as a truncation leaves it.
     @ParameterizedTest
     @EnumSource(Corruption.class)
+    @Tag("slow")
     void shouldServeTheSameWhenADerivedFileOfAnEmptySegmentIsCorrupt(Corruption corruption) throws IOException {
         try (Log log = Log.openSingleWriter(good, SMALL)) {
             assertEquals(100, log.truncateTo(100));

@@ -29,6 +29,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +90,7 @@ class InjectedErrorTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void shouldContinueOrFailAfterAnErrorAtAnyStep(long seed) throws Exception {
         System.out.println("replay with -Dlog.errors.seed=" + seed);
         final Random random = new Random(seed * 7919);

@@ -21,6 +21,7 @@ import org.apache.kafka.storage.internals.log.OffsetIndex;
 import org.apache.kafka.storage.internals.log.TimeIndex;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -226,6 +227,7 @@ class KafkaDirectoryTest {
     // Tidemark and Kafka take turns to truncate, append and delete at random offsets of one log. Each reads what the
     // other wrote.
     @Test
+    @Tag("slow")
     void shouldHandATruncatedAndRetainedLogToKafkaAndBack() throws Exception {
         final long seed = Long.getLong("tidemark.seed", 17);
         System.err.println("seed=" + seed + "; replay: -Dtest=KafkaDirectoryTest -Dtidemark.seed=" + seed);

@@ -27,12 +27,14 @@ import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Uses Kafka's classes as an independent oracle: each side reads the other's directories. */
+@Tag("slow")
 class KafkaOracleTest {
     private static final LogConfig ONE_MEBIBYTE = LogConfig.builder()
             .segmentBytes(1 << 20)

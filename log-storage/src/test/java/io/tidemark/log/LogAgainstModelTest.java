@@ -82,6 +82,7 @@ class LogAgainstModelTest {
 
     // D-01, D-08, D-09, D-11, ST-01, ST-05, ST-39.
     @Property(tries = 120, seed = "20261201", shrinking = ShrinkingMode.BOUNDED)
+    @net.jqwik.api.Tag("slow")
     void shouldDoWhatAListDoes(@ForAll("operations") List<Operation> operations) throws IOException {
         final Path directory = MemoryDisk.createDirectory();
         try (ModelledLog log = new ModelledLog(directory)) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs readers, maintenance and the owner concurrently. */
 @Tag("c2")
+@Tag("slow")
 class LogConcurrencyTest {
     private static final LogConfig SMALL = LogConfig.builder()
             .segmentBytes(8192)

@@ -233,6 +233,7 @@ class LogDeletionTest {
     // touched.
     @Test
     @Tag("windows-long")
+    @Tag("slow")
     void shouldDeleteLogsOfAnyNameThroughACrashAtEachStep() throws IOException {
         int points = 0;
         for (final String name : List.of("a.b", "a-1", "a-1.deadbeef-delete", "x--2", "n".repeat(249))) {

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import javax.tools.ToolProvider;
 import org.agrona.DirectBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,11 +25,13 @@ class LogGuideTest {
 
     @ParameterizedTest
     @CsvSource({"LogQuickstart, 0 two pears;1 three plums;four figs;", "LogCursorExample, 0 t 9;1 t 11;"})
+    @Tag("slow")
     void shouldRunTheProgram(String name, String lines) throws IOException, InterruptedException {
         assertEquals(lines.replace(';', '\n'), run(name, ""));
     }
 
     @Test
+    @Tag("slow")
     void shouldResumeTheOutboxAfterTheDeliveredMessages() throws IOException, InterruptedException {
         final Path outbox = directory.resolve("messages");
 

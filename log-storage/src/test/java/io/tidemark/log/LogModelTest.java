@@ -13,11 +13,13 @@ import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares a log with a list under random operations. To replay, add the printed seed to the test's values. */
+@Tag("slow")
 class LogModelTest {
     private static final LogConfig SMALL = LogConfig.builder()
             .segmentBytes(2048)

@@ -509,6 +509,7 @@ class LogRetentionTest {
 
     // ST-10: a close while maintenance deletes always ends, cleanly, and the next start scans nothing.
     @Test
+    @Tag("slow")
     void shouldCloseCleanlyWhileSegmentsAreDeleted(@TempDir(factory = MemoryDisk.class) Path memory) {
         final LogConfig config = small().retentionAge(Duration.ofMinutes(10)).build();
         for (int round = 0; round < ROUNDS; round++) {
@@ -611,6 +612,7 @@ class LogRetentionTest {
     // ST-32: a crash at any step of a deletion leaves one range with the same log end, and the next retention check
     // completes the deletion.
     @Test
+    @Tag("slow")
     void shouldSurviveACrashAtEveryStepOfADeletion() throws IOException {
         for (int step = 1; ; step++) {
             final Path directory = root.resolve("step-" + step);

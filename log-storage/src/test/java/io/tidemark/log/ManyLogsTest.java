@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests many logs in one real data directory. {@code -Dtidemark.idle.logs=20000} uses the supported maximum, and takes
  * minutes because each directory is fsynced.
  */
+@Tag("slow")
 class ManyLogsTest {
     private static final int IDLE_LOGS = Integer.getInteger("tidemark.idle.logs", 1000);
     private static final int OPEN_MAX = Math.min(1024, IDLE_LOGS / 10);

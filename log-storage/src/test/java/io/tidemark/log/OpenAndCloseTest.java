@@ -11,6 +11,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,7 @@ class OpenAndCloseTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReopenALargeLogWithoutReadingItsIndexes() {
         final Path directory = root.resolve("orders");
         final int count = 8_000;

@@ -179,6 +179,7 @@ class ProducerSnapshotTest {
     // D-02, ST-13: each snapshot missing, empty, short, long, zeroed, flipped anywhere, older, or that of another
     // offset.
     @Test
+    @Tag("slow")
     void shouldRebuildTheSameStateWhateverTheFilesContain() throws Exception {
         fill(40);
         close();
@@ -256,6 +257,7 @@ class ProducerSnapshotTest {
 
     // The state matches the log after random appends, truncations, deletions and restarts.
     @Test
+    @Tag("slow")
     void shouldAgreeWithTheLogAfterAnyHistory() throws Exception {
         final long seed = Long.getLong("tidemark.snapshot.seed", 20261217L);
         System.out.println("seed=" + seed

@@ -25,11 +25,13 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Random reads and changes of a standalone log: every record is delivered in order, or an error says it was not. */
+@Tag("slow")
 class ReaderModelTest {
     private static final long NONE = Long.MAX_VALUE;
 

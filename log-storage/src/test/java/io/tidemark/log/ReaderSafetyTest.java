@@ -267,6 +267,7 @@ class ReaderSafetyTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSkipNothingAndCopyABoundedAmountInASmallHeap() throws IOException, InterruptedException {
         try (ForkedJvm jvm = ForkedJvm.start(root, SmallHeapMain.class, List.of(root + "/data"))) {
             jvm.awaitSuccess();

@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests on a real file system, each in a child JVM that must not crash. */
+@Tag("slow")
 class RealDiskTest {
     private static final String SEED = "tidemark.disk.seed";
     /** The number of logs to create and delete; ST-19 calls for 2000. */

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A log stays usable through a lack of descriptors, and of space on a copy-on-write file system. */
 @Tag("windows")
+@Tag("slow")
 class ResourceShortageTest {
     private static final LogConfig CONFIG =
             LogConfig.builder().segmentBytes(256 << 10).batchBytesMax(200_000).build();

@@ -135,6 +135,7 @@ class RetentionClockTest {
     // counts only if the machine did not reboot.
     @ParameterizedTest
     @CsvSource({"60,0,CLOSE", "1,59,CLOSE", "60,0,KILL", "1,59,KILL", "60,600,RESTART", "60,600,FAIL"})
+    @Tag("slow")
     void shouldDeleteInTimeWithARestartEachHour(int openMinutes, int closedMinutes, String end) {
         assumeFalse(openMinutes < 60 && new FaultyFileSystem().isWindows(), "Windows has no boot id");
         for (int run = 0; run < 40; run++) {

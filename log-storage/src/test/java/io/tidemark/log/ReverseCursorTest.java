@@ -88,6 +88,7 @@ class ReverseCursorTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReturnWhatAForwardReadReturns() {
         final long seed = Long.getLong("tidemark.seed", 45);
         System.out.println("ReverseCursorTest: replay with -Dtidemark.seed=" + seed);

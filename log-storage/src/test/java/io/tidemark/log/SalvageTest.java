@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Salvage and the checks of an open, in the cases that {@link DamageTest} does not generate. */
+@Tag("slow")
 class SalvageTest {
     private static final TopicPartition LOG = new TopicPartition("log", 0);
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

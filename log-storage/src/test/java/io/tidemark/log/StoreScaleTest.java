@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -108,6 +109,7 @@ class StoreScaleTest {
 
     // ST-06: a new log's fsyncs are deferred to its first flush, so that 9000 logs can be created quickly.
     @Test
+    @Tag("slow")
     void shouldFlushLittleWhileManyLogsAreMade() {
         final int logs = 9000;
         fileSystem = new FaultyFileSystem(new MemoryFileSystem(CONFIG.segmentBytes()));
@@ -125,6 +127,7 @@ class StoreScaleTest {
     // ST-19, D-12: idle logs cost no descriptor and no mapping beyond the bounds, and little disk; each still takes the
     // next append.
     @Test
+    @Tag("slow")
     void shouldBoundDescriptorsAndMappingsOfManyLogs() throws IOException {
         final long baseFiles = openFiles();
         try (LogStore store = open()) {
@@ -199,6 +202,7 @@ class StoreScaleTest {
 
     // After a clean stop a log is opened by its last headers, whatever its size.
     @Test
+    @Tag("slow")
     void shouldNotReadTheDataOfCleanlyClosedLogs() throws IOException {
         final LogConfig config = LogConfig.builder().segmentBytes(1 << 20).build();
         try (LogStore store = open()) {

@@ -337,6 +337,7 @@ class StoreScrubberTest {
 
     // Segments that are removed during a scrub are not reported as corrupt.
     @Test
+    @Tag("slow")
     void shouldNeverFailAHealthyLog() {
         for (long seed = 1; seed <= 3; seed++) {
             final SplittableRandom random = new SplittableRandom(seed);

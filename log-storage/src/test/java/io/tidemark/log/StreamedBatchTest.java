@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +103,7 @@ class StreamedBatchTest {
 
     @ParameterizedTest
     @EnumSource(Framing.class)
+    @Tag("slow")
     void shouldReadAndCompactRecordsOfEverySize(Framing framing) throws IOException {
         final ExpandingBatch built = new ExpandingBatch(framing);
         for (int i = 0; i < 400; i++) {

@@ -16,6 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Cursors and copies show what was written, for random batches of every kind. {@link ReaderModelTest} changes the log
  * during the reads.
  */
+@Tag("slow")
 class TailCursorTest {
     private static final int[] LENGTHS = {-1, 0, 1, 63, 64, 100, 1024, 8191, 8192, 20_000};
 

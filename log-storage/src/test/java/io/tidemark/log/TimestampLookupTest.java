@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -181,6 +182,7 @@ class TimestampLookupTest {
 
     // Random logs with rolls, truncations, gaps in time and restarts of both kinds. The seed replays a run.
     @Test
+    @Tag("slow")
     void shouldMatchAListModel() throws IOException {
         final long seed = Long.getLong("tidemark.seed", 39);
         System.err.println("seed=" + seed + "; replay: -Dtest=TimestampLookupTest -Dtidemark.seed=" + seed);

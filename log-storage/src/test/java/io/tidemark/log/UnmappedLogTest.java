@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -200,6 +201,7 @@ class UnmappedLogTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepFlushingWhileAnotherProgramHoldsAnExpiredSegment() throws IOException {
         final Log log =
                 open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).flushInterval(Duration.ofMillis(1)));

@@ -30,11 +30,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rebalancing, draining and changing the replication factor on real brokers. Broker 1 starts as the controller. */
+@Tag("slow")
 class BalanceTest {
     private static final MoveOptions RUN = MoveOptions.defaults();
     private static final MoveOptions STALLED = RUN.withThrottle(1).withTimeout(Duration.ofMillis(300));

@@ -128,6 +128,7 @@ class BlockedDiskTest {
 
     @Test
     @Tag("shortSession")
+    @Tag("slow")
     void shouldResignUntilTheBlockedReadEnds() throws IOException {
         Broker broker = cluster.broker(1);
         try (Client client = Client.connect(broker.address());
@@ -145,6 +146,7 @@ class BlockedDiskTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldCloseWithoutTheBlockedReadAndReleaseTheFilesAfterIt() throws IOException {
         Broker broker = cluster.broker(1);
         try (Client client = Client.connect(broker.address());

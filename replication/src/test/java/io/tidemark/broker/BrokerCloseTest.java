@@ -9,6 +9,7 @@ import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -91,6 +92,7 @@ class BrokerCloseTest {
 
     // CO-12: the close meets its deadlines and still writes the clean shutdown marker.
     @Test
+    @Tag("slow")
     void shouldCloseInTimeWhenCoordinationIsUnreachable() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.sessionTtl(Cluster.SHORT_TTL);

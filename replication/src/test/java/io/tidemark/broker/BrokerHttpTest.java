@@ -39,6 +39,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,6 +114,7 @@ class BrokerHttpTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldShowLagAndFailoverOfOtherBrokersInASecuredCluster() throws IOException {
         var security = DevelopmentCa.create(Files.createDirectory(root.resolve("ca")))
                 .config("broker")
@@ -193,6 +195,7 @@ class BrokerHttpTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportAFullCoordinatorAndScrapeWhatTheSampleHolds() {
         try (Broker broker =
                 Broker.start(config(ANY_PORT).groupMemoryBytes(1 << 20).build())) {
@@ -234,6 +237,7 @@ class BrokerHttpTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldFailHealthChecksWhileCoordinationIsUnreachable() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.sessionTtl(Cluster.SHORT_TTL);

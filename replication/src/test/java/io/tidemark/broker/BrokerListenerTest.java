@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -98,6 +99,7 @@ class BrokerListenerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportFencedWhileTheHostDoesNotInvoke() {
         BrokerConfig config = SingleBroker.config(root)
                 .threading(ThreadingMode.INVOKER)
@@ -112,6 +114,7 @@ class BrokerListenerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportTheFailureOfEachThread() {
         for (String kind : List.of("lane-0", "sync-0", "conductor", "maintenance")) {
             RecordingListener events = new RecordingListener();

@@ -16,11 +16,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** The log lines of three real brokers when one of them restarts or crashes. */
+@Tag("slow")
 class BrokerLogLinesTest {
     private static final int PARTITIONS = 40;
 
@@ -100,6 +102,7 @@ class BrokerLogLinesTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldWarnOnceOfPartitionsWithoutALeader() {
         create(1, List.of(List.of(3), List.of(3), List.of(3)));
 

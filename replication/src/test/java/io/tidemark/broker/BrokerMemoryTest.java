@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ class BrokerMemoryTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRejectPartitionsAboveTheBudgetButOpenExistingOnes() {
         try (Broker broker = start(64, TimestampType.CREATE_TIME)) {
             Series metrics = new Series(broker::metrics);
@@ -80,6 +82,7 @@ class BrokerMemoryTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void shouldNotStoreTheRetryOfAnEvictedProducerAgain(TimestampType type) {
         long ahead = System.currentTimeMillis() + 3_600_000;
         UUID topicId;

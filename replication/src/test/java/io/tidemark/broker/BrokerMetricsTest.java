@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -125,6 +126,7 @@ class BrokerMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportGroupLagOnACoordinatorWithoutTheTopic() {
         try (Cluster cluster = start(2);
                 Client client = cluster.broker(1).client()) {

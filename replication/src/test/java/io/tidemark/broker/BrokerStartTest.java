@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -115,6 +116,7 @@ class BrokerStartTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportThatCoordinationCannotBeReached() {
         store.faults().disconnect(client);
 

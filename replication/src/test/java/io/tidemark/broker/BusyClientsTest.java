@@ -30,6 +30,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Many threads send requests for many partitions during leader changes. Runs until two brokers have restarted, or for
  * {@code -Dtidemark.busy.seconds}.
  */
+@Tag("slow")
 class BusyClientsTest {
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 20;

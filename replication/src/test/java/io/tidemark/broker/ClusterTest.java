@@ -22,6 +22,7 @@ import java.util.Set;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -212,6 +213,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportWhatIsMissingWhenThereAreTooFewBrokers() {
         cluster.start(1);
         RawClient.Created created = create("orders", 1);

@@ -31,6 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +70,7 @@ class CompressedRecordsTest {
     // compressed, as the producer made them.
     @ParameterizedTest
     @EnumSource(Compression.class)
+    @Tag("slow")
     void shouldCarryHeadersThroughEveryCodec(Compression compression) throws IOException {
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(2);
@@ -188,6 +190,7 @@ class CompressedRecordsTest {
     // Without the codec library, broker, consumer and producer each name the artifact. The broker stores nothing, and
     // the consumer stops at the first unreadable batch.
     @Test
+    @Tag("slow")
     void shouldNameTheArtifactThatIsMissing() throws Exception {
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.contains("zstd"))

@@ -22,6 +22,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ConsumerControlTest extends ConsumerFixture {
@@ -123,6 +124,7 @@ class ConsumerControlTest extends ConsumerFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldDeliverTheLargestRecordWithTheSmallestFetch() {
         int size = (15 << 20) - 100;
         cluster.close(1);

@@ -32,6 +32,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it was not. The seed fixes the calls and events, but not their timing relative to fetches.
  */
 @Timeout(600)
+@Tag("slow")
 class ConsumerModelTest {
     private static final int STEPS = 150;
     private static final List<Integer> REPLICAS = List.of(2, 3);

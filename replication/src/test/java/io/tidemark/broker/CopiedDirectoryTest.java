@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -52,6 +53,7 @@ final class CopiedDirectoryTest {
     // With two restored, the only complete replica is in neither the ISR nor the ELR.
     @ParameterizedTest
     @CsvSource({"replicated, 1, true", "fsynced, 1, false", "fsynced, 2, false"})
+    @Tag("slow")
     void shouldKeepRecordsThatAnotherReplicaHas(String durability, int restored, boolean isKilled) throws IOException {
         cluster.startAll(3);
         create(durability, List.of(1, 2, 3));
@@ -85,6 +87,7 @@ final class CopiedDirectoryTest {
     // Copying over the directory leaves the clean shutdown marker of the later stop in place.
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
     void shouldDeclareTheLossWhenTheOnlyReplicaIsRestoredInPlace(boolean isKilled) throws IOException {
         cluster.start(1);
         create("fsynced", List.of(1));

@@ -31,6 +31,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -149,6 +150,7 @@ final class CorruptReplicaTest {
 
     @ParameterizedTest
     @MethodSource("unreadable")
+    @Tag("slow")
     void shouldKeepServingTheOnlyCopy(Change change) throws IOException {
         fill(1, NEVER);
         corrupt(1, BAD, change);
@@ -181,6 +183,7 @@ final class CorruptReplicaTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRepairTheLastInSyncReplicaWhenAnotherReturns() throws IOException {
         fill(2, NEVER);
         cluster.close(2);
@@ -238,6 +241,7 @@ final class CorruptReplicaTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReplicateAndReportALostRange() throws IOException {
         fill(2, NEVER);
         cluster.close(2);

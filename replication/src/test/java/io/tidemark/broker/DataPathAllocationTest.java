@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * acknowledgement. Uses real sockets and threads, and excludes the client.
  */
 @Tag("c2")
+@Tag("slow")
 class DataPathAllocationTest {
     private static final int WARM_UP = 150_000;
     private static final int RECORDS = 300_000;
@@ -38,6 +39,7 @@ class DataPathAllocationTest {
 
     // R=3, acks ALL: neither the leader nor a follower allocates an object per record.
     @Test
+    @Tag("sample-allocation")
     void shouldAllocateNothingForARecord() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(3);

@@ -34,6 +34,7 @@ import java.util.stream.IntStream;
 import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -135,6 +136,7 @@ class EmbeddedClientTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotLetAnIdleConsumerKeepADeletedSegment() {
         Client client = cluster.start(1).client();
         Consumer consumer = consumerOfOneRecord(client);
@@ -151,6 +153,7 @@ class EmbeddedClientTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotLetABlockedHandlerKeepADeletedSegment() {
         Client client = cluster.start(1).client();
         int count = consumerOfOneRecord(client).poll(WAIT, record -> {

@@ -21,11 +21,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Brokers crash with thousands of records in flight. R=3, minIsr=2, acks ALL, idempotent. */
+@Tag("slow")
+@Tag("sample-failover")
 class FailoverTest {
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 2;

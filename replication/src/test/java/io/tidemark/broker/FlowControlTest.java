@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producer back pressure and the replication throttle on real brokers. */
+@Tag("slow")
 class FlowControlTest {
     private static final String TOPIC = "orders";
     private static final int RECORDS = 200;

@@ -32,6 +32,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,6 +106,7 @@ class GroupCoordinationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSplitALargeCommitAndLoadItInSlicesAfterARestart() {
         ok(new GroupRequest.Commit("g", Membership.NONE, offsets(20_000)));
         cluster.close(1);

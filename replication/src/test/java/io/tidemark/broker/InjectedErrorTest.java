@@ -39,6 +39,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +102,7 @@ class InjectedErrorTest {
 
     @ParameterizedTest(name = "{0}; replay with -Dtidemark.errors.seed={1}")
     @MethodSource("cases")
+    @Tag("slow")
     void shouldContinueOrFailVisibly(Kind kind, long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed + kind.thread.hashCode());
         // Two consecutive seeds try both errors.

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,6 +93,7 @@ class InvokedBrokerTest {
 
     // the coordination client would keep the broker registered for ever, and the cluster would wait for it.
     @Test
+    @Tag("slow")
     void shouldLeaveTheClusterWhileItsHostDoesNotInvokeIt() {
         try (Broker broker = Broker.start(config(1))) {
             Cluster.await("the broker has left", () -> broker.counters().getOrDefault("conductor.stalls", 0L) == 1);

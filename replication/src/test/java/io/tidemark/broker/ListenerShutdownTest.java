@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,7 @@ class ListenerShutdownTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldCloseDespiteAListenerThatHangs() {
         Broker broker = start(ThreadingMode.DEDICATED, Duration.ofSeconds(2));
         var released = new CompletableFuture<Void>();

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ class LocalMetadataTest {
     Path root;
 
     @Test
+    @Tag("slow")
     void shouldKeepTopicsAcrossCloseAbortAndAMoveOfTheDirectory() throws IOException {
         Path first = OS.WINDOWS.isCurrentOs()
                 ? root.resolve("my data %20 #1")
@@ -44,6 +46,7 @@ class LocalMetadataTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepTopicsWhenTheProcessIsKilled() throws Exception {
         Path data = root.resolve("my data");
         Process process = new ProcessBuilder(

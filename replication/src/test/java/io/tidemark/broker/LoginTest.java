@@ -38,10 +38,12 @@ import java.util.Properties;
 import java.util.concurrent.CompletionException;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
+@Tag("slow")
 class LoginTest {
     private static final String PASSWORD = "öpen-sesame";
     private static final String OTHER_PASSWORD = "other-sesame";

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -77,6 +78,7 @@ class LossyElectionTest {
     // I-17, F51: after the session expiry and the election wait, broker 2 leads and the partition state holds the first
     // lost offset.
     @Test
+    @Tag("slow")
     void shouldElectAnUncleanLeaderAndPersistTheLoss() {
         cluster.start(3);
         cluster.start(1);
@@ -100,6 +102,7 @@ class LossyElectionTest {
     // I-17: a consumer past the truncation point gets the lost range and continues after a seek. A consumer before it
     // sees no error.
     @Test
+    @Tag("slow")
     void shouldNotifyConsumersPastTheTruncationPoint() {
         cluster.start(3);
         cluster.start(1);

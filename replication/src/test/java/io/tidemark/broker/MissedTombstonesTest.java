@@ -20,10 +20,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers of a compacted topic whose tombstone expires, on real brokers. */
+@Tag("slow")
 class MissedTombstonesTest {
     private static final String TOPIC = "kv";
     private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);

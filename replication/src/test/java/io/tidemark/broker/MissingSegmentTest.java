@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ final class MissingSegmentTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldFailOverAndFetchTheReplicaAgain() throws IOException {
         fill(List.of(1, 2, 3));
         Path removed = removeSegment(1);

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +56,7 @@ class PowerFailureTest {
     // Broker 1 leads. The topic asks for a min ISR of 1, which would let a majority consist of former members.
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("slow")
     void shouldServeEveryRecordWithAnyMajority(int missing) throws IOException {
         create("majority", 1);
         assertEquals(2, partition(1).minIsr());
@@ -101,6 +103,7 @@ class PowerFailureTest {
 
     // Only the controller learns of the corruption, from the log ends.
     @Test
+    @Tag("slow")
     void shouldTellEveryBrokerThatALogIsCorrupt() throws IOException {
         create("all", 2);
         cutPower(1, 2, 3);

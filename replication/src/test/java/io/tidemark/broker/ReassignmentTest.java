@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class ReassignmentTest {
 
     // C-04: no record is lost, duplicated or reordered. Prints the longest produce gap.
     @Test
+    @Tag("slow")
     void shouldMoveALoadedPartitionWhileProducing() throws ExecutionException, InterruptedException, TimeoutException {
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(6);
@@ -134,6 +136,7 @@ class ReassignmentTest {
 
     // L-10: a restarted preferred leader regains leadership after one rebalance interval.
     @Test
+    @Tag("slow")
     void shouldRestoreThePreferredLeaderAutomatically() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.controller(config -> config.withLeaderRebalanceInterval(Duration.ofSeconds(1)));

@@ -44,6 +44,7 @@ import java.util.stream.Collectors;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +120,7 @@ class RequestAuthorizationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "guest"})
+    @Tag("slow")
     void shouldApplyARuleToEveryRequest(String user) throws IOException {
         start(true);
         Map<String, Sample> requests = everyRequest();
@@ -156,6 +158,7 @@ class RequestAuthorizationTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("slow")
     void shouldAcceptTheRolesOfBrokersOnlyFromBrokers(boolean hasAuthorizer) {
         start(hasAuthorizer);
         policy = (principal, right, type, name) -> true;
@@ -178,6 +181,7 @@ class RequestAuthorizationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldCheckTheTopicIdOfACommit() {
         start(true);
         policy = (principal, right, type, name) -> !name.equals("orders");

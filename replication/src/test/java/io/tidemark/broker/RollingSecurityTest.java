@@ -28,12 +28,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows "Securing a running cluster" in docs/operations/security.md while records are being produced. */
 @Timeout(300)
+@Tag("slow")
 class RollingSecurityTest {
     private static final int BROKERS = 3;
     private static final int PARTITIONS = 4;

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +73,7 @@ class SeveralLanesTest {
 
     // A broker comes back with another number of lanes: clients and followers find its partitions where they are now.
     @Test
+    @Tag("slow")
     void shouldFindPartitionsAfterABrokerCameBackWithOtherLanes() {
         for (int id = 1; id <= 3; id++) {
             startWithLanes(id, 3);

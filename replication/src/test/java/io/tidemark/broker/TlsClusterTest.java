@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ class TlsClusterTest {
 
     // Sessions outlast the test, so only probes and confirmations over TLS can cause the failover.
     @Test
+    @Tag("slow")
     void shouldReplicateAndFailOverEarlyWithMutualTlsAndSeveralLanes() throws Exception {
         DevelopmentCa ca = DevelopmentCa.create(root.resolve("tls"));
         SecurityConfig security =
@@ -54,6 +56,7 @@ class TlsClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldPickUpANewCertificateAndKeepOpenConnections() throws Exception {
         DevelopmentCa old = DevelopmentCa.create(root.resolve("old"));
         DevelopmentCa next = DevelopmentCa.create(root.resolve("next"));

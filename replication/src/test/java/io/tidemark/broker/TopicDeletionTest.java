@@ -30,6 +30,7 @@ import java.util.stream.Stream;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -193,6 +194,7 @@ class TopicDeletionTest {
     // CO-14: the leader loses its session and the topic is recreated. It acknowledges nothing after its lease expires,
     // and rejects the old topic after it rejoins.
     @Test
+    @Tag("slow")
     void shouldAcknowledgeNothingForATopicThatWasDeletedBehindTheLeader() throws Exception {
         cluster.sessionTtl(Cluster.SHORT_TTL);
         cluster.operationTimeout(Cluster.SHORT_TTL);
@@ -236,6 +238,7 @@ class TopicDeletionTest {
 
     // Clients see an unknown topic within seconds, not after the delivery timeout.
     @Test
+    @Tag("slow")
     void shouldNotifyProducersAndConsumersThatTheTopicIsGone() throws Exception {
         cluster.startAll(3);
         try (Client client = client();

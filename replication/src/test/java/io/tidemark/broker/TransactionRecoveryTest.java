@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ class TransactionRecoveryTest extends TransactionCase {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void shouldContinueAnOpenTransactionAfterARestart(boolean crashes) {
         start(1);
         client.close();
@@ -63,6 +65,7 @@ class TransactionRecoveryTest extends TransactionCase {
     }
 
     @Test
+    @Tag("slow")
     void shouldCommitAfterTheCoordinatorHasFailed() {
         start(3);
         try (Producer producer = producer("p")) {

@@ -30,12 +30,14 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.sbe.MessageDecoderFlyweight;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Mutated frames may be rejected or served, but never fail a broker or a decoder. */
+@Tag("slow")
 class WireFuzzTest {
     private static final long SEED = Long.getLong("tidemark.wire.seed", 1);
     private static final int SEEDS = Integer.getInteger("tidemark.wire.seeds", 1);
@@ -63,6 +65,7 @@ class WireFuzzTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void shouldSurviveMutatedRequests(long seed) {
         System.out.println("replay with -Dtidemark.wire.seed=" + seed);
         FrameMutator mutator = new FrameMutator(seed);
@@ -152,6 +155,7 @@ class WireFuzzTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldDecodeOrRejectMutationsOfEveryMessageType() throws ReflectiveOperationException {
         Map<Integer, byte[]> messages = new TreeMap<>();
         for (Sample sample : samples.all()) {

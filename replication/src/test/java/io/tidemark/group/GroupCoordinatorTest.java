@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GroupCoordinatorTest {
@@ -367,6 +368,7 @@ class GroupCoordinatorTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldAdmitOtherGroupsDuringAFloodAndSimilarOnesAnHourLater() {
         Random random = new Random(1);
         List<IntFunction<String>> floods = List.of(

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,6 +22,7 @@ class LeaderSafetyTest {
 
     // I-02, I-07, I-08, I-15: at every step, each electable replica has all committed records.
     @Test
+    @Tag("slow")
     void shouldNeverCommitWhatAPossibleLeaderLacks() {
         int[] advances = new int[1];
         int[] writes = new int[1];

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * failures on three replicas. Under FSYNCED an fsync may happen at any time or never, and all replicas may lose power.
  */
 @Tag("c2")
+@Tag("slow")
 class ReplicationModelTest {
     private static final int STATES_MAX = 2_000_000;
     private static final int FAILOVER_STEPS = 5;

@@ -27,6 +27,7 @@ import org.openjdk.jcstress.vm.CompileMode;
  * many seconds.
  */
 @Tag("c2")
+@Tag("slow")
 class JcstressTest {
     private static final String MILLISECONDS = "tidemark.jcstress.ms";
 

@@ -27,6 +27,7 @@ import java.util.UUID;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Isolation of failing partitions from others in the same fetch session. */
@@ -104,6 +105,7 @@ class LaneBadPartitionsTest extends LaneFixture {
     // RP-20, KAFKA-4384, KAFKA-10371: of 100 partitions, 7 is corrupted in transit for a minute, 8 has a disk failure
     // and 9 is removed during a fetch. The other 97 keep their ISRs and commit promptly; 7 recovers.
     @Test
+    @Tag("slow")
     void shouldServeNinetySevenPartitionsBesideThreeBadOnes() throws IOException {
         FaultyFileSystem disk = new FaultyFileSystem();
         LogConfig small =

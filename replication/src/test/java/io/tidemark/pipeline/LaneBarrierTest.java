@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** R22. {@link LaneCluster#run} does not advance the clock, so a reply after it has waited for no timer. */
@@ -72,6 +73,7 @@ class LaneBarrierTest extends LaneFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldSpreadTheRoundsOfManyPartitionsOverReplies() {
         List<PartitionId> pids = IntStream.range(0, 260)
                 .mapToObj(i -> cluster.create(i, 2, 1, 2))

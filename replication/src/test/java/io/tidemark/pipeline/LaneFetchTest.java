@@ -21,10 +21,12 @@ import java.util.Set;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fetch sessions: the content of a round trip, fairness, and requests that replace parked ones. */
+@Tag("slow")
 class LaneFetchTest {
     private static final int ALL = AppendStage.ACKS_ALL;
     private static final int PARTITIONS = 20;

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Real threads: an idle lane waits without using the processor, and never sleeps through an event. */
 @Tag("c2")
+@Tag("slow")
 class LaneWakeUpTest {
     private static final long HAMMER_NS = TimeUnit.SECONDS.toNanos(4);
     private static final long LOST_NS = TimeUnit.SECONDS.toNanos(20);

@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * all readers have caught up, so a later record cannot hide a lost wake-up.
  */
 @Tag("c2")
+@Tag("slow")
 class ParkedFetchRaceTest {
     private static final int READERS = 4;
     private static final int FETCHES_MAX = 3;

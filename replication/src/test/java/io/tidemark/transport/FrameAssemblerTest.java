@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FrameAssemblerTest {
@@ -66,6 +67,7 @@ class FrameAssemblerTest {
 
     // Any fragmentation yields the same frames, with or without pauses.
     @Test
+    @Tag("slow")
     void shouldAssembleTheSameFramesWhateverTheFragments() {
         for (long seed = 1; seed <= 300; seed++) {
             System.out.println("FrameAssemblerTest seed=" + seed + "; replay: run this method with only this seed");

@@ -13,11 +13,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replies on a real socket whose read buffer changes size. */
+@Tag("slow")
 class ReservedRepliesTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
     private static final int MIB = 1 << 20;

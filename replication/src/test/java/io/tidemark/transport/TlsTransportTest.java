@@ -38,12 +38,14 @@ import javax.net.ssl.SSLSocket;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS on real sockets. One thread runs all transports. */
+@Tag("slow")
 class TlsTransportTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
     private static final int MIB = 1 << 20;

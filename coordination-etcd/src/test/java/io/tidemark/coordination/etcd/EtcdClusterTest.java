@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The faults of single members, with a cluster of three. */
+@Tag("slow")
 class EtcdClusterTest extends EnsembleContract {
     @TempDir
     static Path directory;

@@ -7,9 +7,12 @@ import io.tidemark.coordination.IdleContract;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on real servers; each case has one for itself while it runs, and a prefix of its own. */
+@Tag("slow")
+@Tag("sample-etcd")
 class EtcdContractTest extends CoordinationContract implements IdleContract, HostSafetyCases {
     private static EtcdServers servers;
 

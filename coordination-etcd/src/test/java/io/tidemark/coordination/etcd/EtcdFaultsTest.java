@@ -19,9 +19,11 @@ import io.tidemark.coordination.WatchView;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connection faults, restarts and compactions against a real etcd. */
+@Tag("slow")
 class EtcdFaultsTest extends ConnectionFaultCases {
     @SuppressWarnings("NullAway.Init") // Set by startServer before each test.
     private EtcdServer server;

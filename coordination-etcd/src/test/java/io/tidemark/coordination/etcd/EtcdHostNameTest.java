@@ -10,10 +10,12 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Name resolution, in a child JVM whose hosts file replaces DNS. */
+@Tag("slow")
 class EtcdHostNameTest {
     @TempDir
     Path directory;

@@ -18,11 +18,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EtcdQuotaTest {
     @Test
+    @Tag("slow")
     void shouldReportAnUnknownOutcomeWhenTheDatabaseIsFull(@TempDir Path directory) {
         try (EtcdServer server =
                         EtcdServer.start(directory, Optional.empty(), List.of("--quota-backend-bytes=200000"));

@@ -17,12 +17,14 @@ import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.Txn;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks logs and exceptions for secrets. Runs in isolation, because it captures the whole process's log. */
 @Isolated
+@Tag("slow")
 class EtcdSecretsTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final Key KEY = Key.of("/key");

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,6 +118,7 @@ class TxnConditionsTest {
 
     // The same, seen by the caller.
     @Test
+    @Tag("slow")
     void shouldRejectATransactionWithTooManyConditions() {
         for (int i = 0; i < MANY; i++) {
             create("/crowd/" + i + "/tail");

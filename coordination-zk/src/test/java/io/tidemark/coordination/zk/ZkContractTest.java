@@ -5,9 +5,12 @@ import io.tidemark.coordination.CoordinationFixture;
 import io.tidemark.coordination.HostSafetyCases;
 import io.tidemark.coordination.IdleContract;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on a real server. */
+@Tag("slow")
+@Tag("sample-zookeeper")
 class ZkContractTest extends CoordinationContract implements IdleContract, HostSafetyCases {
     @TempDir
     Path directory;

@@ -25,11 +25,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Connection faults, restarts and session expiry against a real ZooKeeper. */
+@Tag("slow")
 class ZkFaultsTest extends ConnectionFaultCases {
     @SuppressWarnings("NullAway.Init") // Set by startServer before each test.
     private EmbeddedZooKeeper server;

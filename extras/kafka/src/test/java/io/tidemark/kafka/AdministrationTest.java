@@ -42,6 +42,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +110,7 @@ class AdministrationTest {
     }
 
     @Test
+    @Tag("slow")
     void eachTopicHasTheSameResultWhenValidatedAndWhenCreated() throws Exception {
         create(topic("taken"));
         Map<NewTopic, Errors> invalid = new HashMap<>();

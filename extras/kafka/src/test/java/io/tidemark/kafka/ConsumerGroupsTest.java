@@ -51,10 +51,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's consumer and admin client against the native coordinator. */
+@Tag("slow")
 class ConsumerGroupsTest {
     private static final Duration POLL = Duration.ofMillis(10);
     private static final TopicPartition FIRST = new TopicPartition("t", 0);

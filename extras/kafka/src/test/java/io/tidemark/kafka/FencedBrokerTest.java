@@ -19,10 +19,12 @@ import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Broker 2 is the first leader. With {@code CONTINUE_ACKS_ALL} it gives its clients no error that would move them. */
+@Tag("slow")
 class FencedBrokerTest {
     private static final String TOPIC = "events";
 

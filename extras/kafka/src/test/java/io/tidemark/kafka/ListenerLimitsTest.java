@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +48,7 @@ class ListenerLimitsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldCloseSilentIdleAndStalledConnections() {
         Duration second = Duration.ofSeconds(1);
         try (KafkaFixture cluster = KafkaFixture.start(

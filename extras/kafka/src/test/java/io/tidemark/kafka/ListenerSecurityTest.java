@@ -45,6 +45,7 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -147,6 +148,7 @@ class ListenerSecurityTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLogInOverTlsWithEveryMechanism() throws Exception {
         DevelopmentCa ca = DevelopmentCa.create(root);
         SecurityConfig.Builder security = withLogins(ca.config("broker").allowPlaintext(true));

@@ -17,10 +17,12 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topic names in a cluster in which only broker 2 reports a case-insensitive disk. */
+@Tag("slow")
 class TopicNameCaseTest {
     private static NewTopic topic(String name) {
         return new NewTopic(name, 1, (short) 1);

@@ -15,10 +15,12 @@ import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The replicas of topics that Kafka's admin client creates before a second broker starts. */
+@Tag("slow")
 class TopicReplicasTest {
     private static void awaitTwoReplicas(KafkaFixture cluster, String topic, int partitions) {
         await(

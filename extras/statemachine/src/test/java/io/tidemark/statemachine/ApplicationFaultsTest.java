@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ class ApplicationFaultsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldExpireAReadThatSharesItsBarrierWithABlockedQuery() {
         final CompletableFuture<Boolean> applying = new CompletableFuture<>();
         final CompletableFuture<Boolean> replay = new CompletableFuture<>();

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A machine that commits to a stand-in for a database. The examples test a real one. */
@@ -53,6 +54,7 @@ class PersistentMachineTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldApplyOnlyTheCommandsAfterItsTokenAndRememberRequests() {
         final RequestId id;
         final Commit crashed;

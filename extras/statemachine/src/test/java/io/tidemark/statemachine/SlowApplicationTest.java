@@ -13,6 +13,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SlowApplicationTest extends OneBroker {
@@ -54,6 +55,7 @@ class SlowApplicationTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotTimeOutStoredCommandsWhileItApplies() {
         final Duration timeout = Duration.ofSeconds(4);
         final var host = start(gated, builder().timeout(timeout));
@@ -77,6 +79,7 @@ class SlowApplicationTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldLeadThroughASnapshotThatTakesLongerThanTheLeaderTimeout() {
         final AtomicInteger snapshots = new AtomicInteger();
         final Counter slow = new Counter() {

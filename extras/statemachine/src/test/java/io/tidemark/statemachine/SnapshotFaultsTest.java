@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -73,6 +74,7 @@ class SnapshotFaultsTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldWriteASnapshotForAHostThatFindsNone() {
         final var running = startWithTwoSnapshots();
         final long lost = running.appliedOffset();
@@ -108,6 +110,7 @@ class SnapshotFaultsTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldLetAnotherHostWriteWhenTheLeadersSnapshotsFail() {
         final var leader = start(
                 new Counter() {
@@ -131,6 +134,7 @@ class SnapshotFaultsTest extends OneBroker {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void shouldFitChunksToTheLargestBatch(boolean isOfBroker) {
         if (isOfBroker) {
             startBroker(config -> config.batchBytesMax(4096));
@@ -147,6 +151,7 @@ class SnapshotFaultsTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldHoldCommandsBackBeforeTheSizeLimitAndContinueAfterASnapshot() {
         startBroker(config -> config.dataBytesMax(4 << 20));
         final Counter counter = new Large() {

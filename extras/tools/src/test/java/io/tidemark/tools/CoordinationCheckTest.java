@@ -22,12 +22,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code coordination check} against each back end. */
 @Timeout(300)
+@Tag("slow")
 class CoordinationCheckTest {
     private static final List<String> STEPS = List.of(
             "connect",

@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A signalled demo leaves no processes and, except after SIGKILL, no directories. */
 @Timeout(300)
+@Tag("slow")
 class DemoSignalTest {
     /** The demo, its ZooKeeper server and its broker start one after another. */
     private static final Duration TIMEOUT = TestDeadline.DEADLINE;

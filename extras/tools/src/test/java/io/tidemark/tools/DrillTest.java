@@ -3,11 +3,13 @@ package io.tidemark.tools;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Fails over many partitions at once between broker processes. */
 @Timeout(300)
+@Tag("slow")
 class DrillTest {
     // C-08: leadership moves long before a dead broker's session expires, even if it was the controller, with a number
     // of coordination requests proportional to the changes.

@@ -8,12 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code demo --embedded} with real host processes, a real ZooKeeper server and SIGKILL. */
 @Timeout(300)
+@Tag("slow")
 class EmbeddedDemoTest {
     @Test
     void shouldKeepEveryAcknowledgedRecordWhenAHostIsKilled(@TempDir Path directory) throws IOException {

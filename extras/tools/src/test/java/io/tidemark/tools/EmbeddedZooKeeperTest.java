@@ -24,12 +24,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Brokers that run the ZooKeeper ensemble themselves. */
 @ResourceLock("embedded ensemble")
+@Tag("slow")
 class EmbeddedZooKeeperTest {
     private final String uri = Stream.generate(() -> "127.0.0.1:" + FreePorts.range(3))
             .limit(3)

@@ -33,10 +33,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the group and transaction commands, and the admin calls behind them, against one broker. */
+@Tag("slow")
 final class GroupCommandsTest {
     private static final TopicPartition FIRST = new TopicPartition("jobs", 0);
 

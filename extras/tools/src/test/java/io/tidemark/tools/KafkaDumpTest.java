@@ -13,10 +13,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's dump tool accepts logs after truncation and retention. */
+@Tag("slow")
 class KafkaDumpTest {
     private static final LogConfig CONFIG = LogConfig.builder()
             .segmentBytes(10_000)

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -138,6 +139,7 @@ class LogDumpCommandTest {
 
     // All codecs, timestamps that go up and down, several segments: Kafka's dump tool checks batches and both indexes.
     @Test
+    @Tag("slow")
     void shouldLetKafkasToolCheckEverything() throws IOException {
         LogConfig config = LogConfig.builder()
                 .segmentBytes(20_000)

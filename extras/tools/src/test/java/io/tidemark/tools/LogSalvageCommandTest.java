@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +63,7 @@ class LogSalvageCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSayHowABrokersLastCopyServesAgain() throws IOException {
         try (Broker broker = Broker.start(BrokerConfig.builder()
                         .brokerId(1)

@@ -16,12 +16,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The address of a broker that runs a member of an embedded ZooKeeper. */
 @ResourceLock("embedded ensemble")
+@Tag("slow")
 class MemberHostDefaultTest {
     private static final Duration TIMEOUT = TestDeadline.DEADLINE;
 

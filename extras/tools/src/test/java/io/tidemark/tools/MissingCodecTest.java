@@ -15,10 +15,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code log verify} in a JVM that cannot open compressed batches: one finding says so, the rest is checked. */
+@Tag("slow")
 class MissingCodecTest {
     private static final String FLAG = "java.base/jdk.internal.misc=ALL-UNNAMED";
 

@@ -9,10 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A JVM without Agrona's required flag prints one line that names the flag. */
+@Tag("slow")
 class MissingFlagTest {
     private static final String FLAG = "--add-exports java.base/jdk.internal.misc=ALL-UNNAMED";
 

@@ -21,12 +21,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands and clients during an outage of a broker or the coordination service. */
+@Tag("slow")
 class OutageTest {
     @TempDir
     Path root = Path.of("");

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -232,6 +233,7 @@ final class RemoteCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNeverShowCredentials() throws IOException {
         // No store has this scheme, so nothing is contacted even if a check fails.
         for (String uri : List.of(

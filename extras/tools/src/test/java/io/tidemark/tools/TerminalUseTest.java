@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +110,7 @@ final class TerminalUseTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldChangeNothingForAPlanWithAMistake() throws IOException {
         succeed("", "topic create moved --partitions 2");
         Map<String, String> mistakes = Map.of(

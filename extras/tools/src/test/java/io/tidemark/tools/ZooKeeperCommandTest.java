@@ -19,10 +19,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The demo's ZooKeeper server runs in a child process and stops on request. */
+@Tag("slow")
 class ZooKeeperCommandTest {
     private static final Duration TIMEOUT = TestDeadline.DEADLINE;
 

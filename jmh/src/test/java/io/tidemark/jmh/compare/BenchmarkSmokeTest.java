@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -23,6 +24,7 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Invokes each of Tidemark's own benchmarks once in this JVM, at a small size. */
 class BenchmarkSmokeTest {
+    private static final String SAMPLE = "io.tidemark.jmh.ReplicationBenchmark.commitLatency";
     private static final Map<String, String> SMALL = Map.of(
             "keys",
             "1000",
@@ -67,15 +69,23 @@ class BenchmarkSmokeTest {
                 .orElse(Map.of());
     }
 
-    static Stream<String> ownBenchmarks() {
+    static Stream<String> otherBenchmarks() {
         return entries()
                 .map(BenchmarkListEntry::getUsername)
-                .filter(name -> !name.matches(".*\\.(kafka|chronicle)\\w*"))
+                .filter(name -> !name.matches(".*\\.(kafka|chronicle)\\w*") && !name.equals(SAMPLE))
                 .distinct();
     }
 
+    @Test
+    @Tag("slow")
+    @Tag("sample-benchmark")
+    void runsOneBenchmark() throws RunnerException {
+        runs(SAMPLE);
+    }
+
     @ParameterizedTest
-    @MethodSource("ownBenchmarks")
+    @MethodSource("otherBenchmarks")
+    @Tag("slow")
     void runs(String name) throws RunnerException {
         var options = new OptionsBuilder()
                 .include(Pattern.quote(name) + "$")

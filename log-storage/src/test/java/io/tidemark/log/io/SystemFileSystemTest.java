@@ -20,6 +20,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -68,6 +69,7 @@ class SystemFileSystemTest {
 
     // ST-31: interrupts arrive during another thread's call.
     @Test
+    @Tag("slow")
     void shouldSurviveInterruptsInTheMiddleOfCalls() throws Exception {
         final byte[] content = new byte[1 << 20];
         for (int i = 0; i < content.length; i++) {

@@ -3,11 +3,13 @@ package io.tidemark.log.upload;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks the upload protocol with the {@link ArchiveModel}. {@code -Darchive.seed} repeats one seed. */
+@Tag("slow")
 class ArchiveModelTest {
     private static final long SEEDS = Long.getLong("archive.seeds", Boolean.getBoolean("tidemark.long") ? 1_000 : 15);
     private static final int MUTANT_SEEDS_MAX = 500;

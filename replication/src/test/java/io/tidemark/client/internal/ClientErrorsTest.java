@@ -42,6 +42,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -112,6 +113,7 @@ class ClientErrorsTest {
         "compression, true, 0",
         "compression, false, 1"
     })
+    @Tag("slow")
     void shouldCompleteEveryCallAfterAnErrorAtAnyStep(String thread, boolean isShortage, int handlerErrors)
             throws Exception {
         final Random random = new Random(SEED);
@@ -245,6 +247,7 @@ class ClientErrorsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSendFlushAndPollCorrectlyWhereverTheStackOverflows() throws Exception {
         final String topic = topic();
         final int max = 50_000;

@@ -19,6 +19,7 @@ import java.util.List;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -49,6 +50,7 @@ class ClusterBindingTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportAnAddressTakenOverByAnotherClusterAndResumeWhenItsOwnReturns() throws Exception {
         cluster.createTopic("t", 1);
         try (Client client = Client.connect(

@@ -29,10 +29,12 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.concurrent.SystemEpochClock;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Calls of the client thread to its clock and its transport fail at random, as allocations do in a full heap. */
+@Tag("slow")
 class FailedAllocationTest {
     private static final Set<String> FAILING = Set.of("send", "poll", "park", "onFrame");
     private static final int RECORDS = 200;

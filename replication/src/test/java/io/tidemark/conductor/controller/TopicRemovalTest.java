@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Deletions of topics, and what is left when something breaks between any two of their writes. */
@@ -130,6 +131,7 @@ class TopicRemovalTest {
     // A topic of the greatest size is created and deleted, and leaves no key but the two that
     // say so.
     @Test
+    @Tag("slow")
     void shouldDeleteTenThousandPartitions() {
         try (World world = new World()) {
             UUID old = create(world, 10_000);

@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ class BrokerLoginsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldWarnOnlyIfItsPeersWouldRejectTheBroker() {
         SecurityConfig.Builder login =
                 SecurityConfig.builder().credentialsFile(file).login("app", Secret.of("x"));

@@ -32,6 +32,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs the CLI archive, and the applications in {@code src/it/hosts} against real ZooKeeper and etcd servers. {@code
  * -Dtidemark.host.jdk=DIR} runs them on another JDK.
  */
+@Tag("slow")
 final class PackagingIT {
     private static final String VERSION = System.getProperty("tidemark.version");
     private static final String JDK = System.getProperty("tidemark.host.jdk", System.getProperty("java.home"));
@@ -177,6 +179,7 @@ final class PackagingIT {
     }
 
     @Test
+    @Tag("sample-packaging")
     void shouldPackageTheStartersIdeMetadata() throws IOException {
         try (ZipFile jar = new ZipFile(
                 "../../extras/spring-boot-starter/target/tidemark-spring-boot-starter-" + VERSION + ".jar")) {
@@ -213,11 +216,16 @@ final class PackagingIT {
     }
 
     @Test
+    @Tag("sample-packaging")
     void shouldRunTheCliOutsideTheCheckout() throws Exception {
         String version = run(List.of(cli.toString(), "--version"));
 
         assertTrue(version.contains(VERSION), version);
         assertTrue(version.contains("\ncommit "), version);
+    }
+
+    @Test
+    void shouldRunTheDemoOutsideTheCheckout() throws Exception {
         run(List.of(cli.toString(), "demo", "--coordination", "local", "--records", "1000", "--kill", "none"));
     }
 
@@ -238,6 +246,7 @@ final class PackagingIT {
     }
 
     @Test
+    @Tag("sample-packaging")
     void shouldKeepNettyNamesOutOfTheReplicationJar() throws IOException {
         try (ZipFile jar = jar("replication", "")) {
             List<String> clashes = jar.stream()
@@ -271,6 +280,7 @@ final class PackagingIT {
         "log-storage, io/tidemark/log/io/fake/FaultyFileSystem.class",
         "replication, io/tidemark/security/internal/DevelopmentCa.class"
     })
+    @Tag("sample-packaging")
     void shouldKeepFixturesOutOfTheLibraryJar(String module, String fixture) throws IOException {
         Pattern testSupport = Pattern.compile("io/tidemark/(log/io/fake|fixture/)|DevelopmentCa|org/bouncycastle");
         try (ZipFile library = jar(module, "");
@@ -289,6 +299,7 @@ final class PackagingIT {
     }
 
     @Test
+    @Tag("sample-packaging")
     void shouldRelocateKafkaAndKeepItsNotice() throws IOException {
         Path lib = cli.toRealPath().resolveSibling("../lib");
         try (ZipFile jar = new ZipFile(

@@ -21,9 +21,11 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.Stores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Kafka Streams with {@code exactly_once_v2} while its process, its coordinator and leaders are killed. */
+@Tag("slow")
 class ExactlyOnceStreamsIT extends BrokerProcessesCase {
     private static final int ROUNDS = Boolean.getBoolean("tidemark.long") ? 12 : 2;
     private static final int WORDS = 7;

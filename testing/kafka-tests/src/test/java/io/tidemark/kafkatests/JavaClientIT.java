@@ -30,12 +30,14 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ProducerFencedException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs once for each version of kafka-clients in the POM, which then shares the class path with the brokers. */
+@Tag("slow")
 class JavaClientIT {
     @RegisterExtension
     static final TidemarkCluster CLUSTER =
@@ -64,6 +66,7 @@ class JavaClientIT {
     }
 
     @Test
+    @Tag("sample-kafka-client")
     void nativeAndKafkaClientsReadEachOthersKeysHeadersAndTimestamps() throws Exception {
         CLUSTER.client().admin().createTopic("mixed", 5, 3);
         long time = System.currentTimeMillis() - 10_000;
@@ -158,6 +161,7 @@ class JavaClientIT {
     }
 
     @Test
+    @Tag("sample-kafka-client")
     void recordsAndOffsetsAreCommittedTogetherAndAnOlderProducerIsFenced() throws Exception {
         CLUSTER.client().admin().createTopic("bills", 3, 3);
         var partition = new TopicPartition("bills", 0);

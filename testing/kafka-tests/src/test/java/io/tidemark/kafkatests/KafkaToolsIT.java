@@ -26,11 +26,13 @@ import org.apache.kafka.tools.TopicCommand;
 import org.apache.kafka.tools.TransactionsCommand;
 import org.apache.kafka.tools.consumer.group.ConsumerGroupCommand;
 import org.apache.kafka.tools.reassign.ReassignPartitionsCommand;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The main classes of Kafka's scripts for topics, groups, offsets, ACLs, settings and reassignments. */
+@Tag("slow")
 class KafkaToolsIT {
     @RegisterExtension
     static final TidemarkCluster CLUSTER =

@@ -9,12 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.junit.TidemarkCluster;
 import io.tidemark.security.ScramCredentialsFile;
 import io.tidemark.security.internal.DevelopmentCa;
+import io.tidemark.watchdog.OptionalProgram;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** librdkafka, through the kcat on the PATH. */
+@Tag("slow")
 class KcatIT {
     @RegisterExtension
     static final TidemarkCluster CLUSTER =
@@ -30,8 +34,14 @@ class KcatIT {
     @TempDir
     Path directory;
 
+    @BeforeEach
+    void requireKcat() {
+        OptionalProgram.require("kcat", "install it (Debian: apt-get install kcat)");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
+    @Tag("sample-kcat")
     void writesAndReadsEveryCodec(String codec) throws Exception {
         CLUSTER.client().admin().createTopic(codec, 1, 3);
         kcat(CLUSTER, "-P -t " + codec + " -X compression.codec=" + codec, values(0, 300))

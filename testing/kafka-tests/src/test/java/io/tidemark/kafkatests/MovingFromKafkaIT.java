@@ -40,11 +40,13 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows "Moving from Kafka" with an Apache Kafka broker, MirrorMaker 2 and three Tidemark brokers. */
+@Tag("slow")
 class MovingFromKafkaIT {
     /** The build copies it here. */
     private static final Path MIRROR_MAKER_CLIENTS = Path.of("target/mirror-maker/kafka-clients.jar");

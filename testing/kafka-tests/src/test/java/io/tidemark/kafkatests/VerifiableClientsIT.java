@@ -21,9 +21,11 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.tools.VerifiableConsumer;
 import org.apache.kafka.tools.VerifiableProducer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The clients of Kafka's system tests while brokers are killed. */
+@Tag("slow")
 class VerifiableClientsIT extends BrokerProcessesCase {
     private static final String TOPIC = "numbers";
     private static final String GROUP = "verifiers";

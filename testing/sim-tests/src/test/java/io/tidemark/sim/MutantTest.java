@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that the simulator detects the deliberate bugs in {@code mutants.txt}: every eighth one, starting at a
  * position that the commit selects, or all with {@code -Dtidemark.long=true}.
  */
+@Tag("slow")
 class MutantTest {
     private static final int STRIDE = Boolean.getBoolean("tidemark.long") ? 1 : 8;
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs fixed seeds, so that results are reproducible. {@code ./tidemark simulate} runs random ones. */
 @Tag("c2")
+@Tag("slow")
 class SimulatorTest {
     /** The number of runs that must count towards coverage. */
     private static final int SEEDS =

@@ -99,7 +99,7 @@ final class MutantLoader extends ClassLoader {
         return false;
     }
 
-    private static String sourceOf(String path) {
+    static String sourceOf(String path) {
         String name = "mutant-sources/" + path;
         try (InputStream in = MutantLoader.class.getClassLoader().getResourceAsStream(name)) {
             if (in == null) {

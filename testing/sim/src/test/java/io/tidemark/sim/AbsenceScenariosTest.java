@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Administration while a broker is down, and that broker's cleanup when it returns. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class AbsenceScenariosTest {
     private static final String SIDE = "side";
     private static final String LOG = SimClient.TOPIC + "-0";

@@ -4,11 +4,13 @@ import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link ControlScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class ControlScenariosTest {
     // L-16: whichever of five brokers dies, sends succeed before its session could have expired.
     @Test

@@ -7,11 +7,13 @@ import static io.tidemark.sim.DiskScenarios.fail;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link DiskScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class DiskScenariosTest {
     // The follower leaves the ISR and rejoins under the same registration.
     @Test

@@ -5,11 +5,13 @@ import static io.tidemark.sim.Checks.assertFalse;
 import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link EpochScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class EpochScenariosTest {
     // RP-06: F has an uncommitted tail and misses an epoch. Then its old leader leads again.
     @Test

@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link GroupScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class GroupScenariosTest {
     @Test
     @Setup(fsynced = true)

@@ -11,11 +11,13 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.sim.MoveRules.Phase;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link LiveMoveScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class LiveMoveScenariosTest {
     // L-18. Each killed leader restarts with the URI of the first store.
     @Test

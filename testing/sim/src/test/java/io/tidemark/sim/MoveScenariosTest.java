@@ -11,11 +11,13 @@ import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The metadata that brokers report during a reassignment. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class MoveScenariosTest {
     private static final int CONTROLLERS_KILLED = 4;
 

@@ -2,15 +2,26 @@ package io.tidemark.sim;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that {@code mutants.txt} matches the sources, without running a simulation. */
 class MutantSourceTest {
     @Test
+    void shouldMatchEveryMutantToItsSource() {
+        assertAll(Mutants.all().stream().map(mutant -> () -> {
+            String source = MutantLoader.sourceOf(mutant.path());
+            assertNotEquals(source, mutant.applyTo(source), mutant.name());
+        }));
+    }
+
+    @Test
+    @Tag("slow")
     void shouldApplyAndCompileEveryMutant() {
         assertAll(Mutants.all().stream().map(mutant -> () -> MutantLoader.of(mutant)));
     }

@@ -8,10 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** Runs the scenarios of the mutants, or those whose names contain the property {@code tidemark.sim.scenario}. */
+@Tag("slow")
 class ScenariosTest {
     @TestFactory
     Stream<DynamicTest> shouldPassEveryScenario() {

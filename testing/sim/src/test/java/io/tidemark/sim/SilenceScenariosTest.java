@@ -8,11 +8,13 @@ import static io.tidemark.sim.SilenceScenarios.SILENCE_MS;
 import static io.tidemark.sim.SilenceScenarios.expectNoElection;
 
 import io.tidemark.coordination.Coordination;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link SilenceScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class SilenceScenariosTest {
     private static final long MILLISECOND_NS = 1_000_000L;
 

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the simulated cluster works without faults and is deterministic. */
+@Tag("slow")
 class SimClusterTest {
     @Test
     void shouldCommitAndReadEverythingWithoutFaults() {

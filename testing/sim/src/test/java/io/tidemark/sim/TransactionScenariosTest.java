@@ -5,11 +5,13 @@ import static io.tidemark.sim.TransactionWorkload.output;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link TransactionScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
+@Tag("slow")
 final class TransactionScenariosTest {
     // Power fails at ever later steps of the commit, and last at its acknowledgement.
     @Test

@@ -28,12 +28,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Real members in this JVM. */
 @ResourceLock(TestEnsemble.ONE_AT_A_TIME)
+@Tag("slow")
 class EmbeddedEnsembleTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final Key KEY = Key.of("/key");
@@ -58,6 +60,7 @@ class EmbeddedEnsembleTest {
 
     // Members 1 and 2 have the write. Member 2 is wiped, and would form a majority with member 3, which lacks it.
     @Test
+    @Tag("sample-ensemble")
     void shouldNotLetAWipedMemberRollBackAWrite() throws IOException {
         try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
             List.of(3, 1, 2).forEach(ensemble::start);

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** Changes the members of real ensembles in this JVM. */
 @Timeout(300)
 @ResourceLock(TestEnsemble.ONE_AT_A_TIME)
+@Tag("slow")
 class MemberChangesTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final Duration PATIENT = Await.DEADLINE;

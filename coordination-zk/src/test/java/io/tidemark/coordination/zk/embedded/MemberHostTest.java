@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members and their host: its JVM, and real file systems. The tests that mount one need root. */
 @ResourceLock(TestEnsemble.ONE_AT_A_TIME)
+@Tag("slow")
 class MemberHostTest {
     private static final String MOUNTS = "tidemark.long";
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.admin.DummyAdminServer;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Real members with the wrong directory, a restored one, or one of release 99287f3b. */
 @ResourceLock(TestEnsemble.ONE_AT_A_TIME)
+@Tag("slow")
 class MemberIdentityTest {
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
     private static final String IDENTITY = "zookeeper/version-2/member.properties";

@@ -9,10 +9,13 @@ import io.tidemark.log.io.ObjectStore;
 import io.tidemark.remote.s3.host.Zeros;
 import java.io.IOException;
 import java.net.URI;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Requests that a real server refuses. It runs first, so that the server warms up during the tests that need none. */
+@Tag("slow")
+@Tag("sample-s3")
 class RefusedRequestsTest {
     private final SeaweedFs server = SeaweedFs.shared();
 

@@ -1,12 +1,11 @@
 package io.tidemark.remote.s3;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.ServiceProcess;
-import java.io.File;
+import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -18,7 +17,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -61,23 +59,17 @@ public final class SeaweedFs {
     private SeaweedFs() {}
 
     /**
-     * Returns this JVM's server, and sets system properties with its credentials. Without {@code weed}, it skips the
-     * calling test, or fails it if {@code tidemark.long} is set.
+     * Returns this JVM's server, and sets system properties with its credentials. Without {@code weed}, it skips or
+     * fails the calling test, as {@link OptionalProgram} describes.
      */
     public static synchronized SeaweedFs shared() {
         if (shared == null) {
-            final Optional<Path> program = Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                    .map(directory -> Path.of(directory, "weed").toAbsolutePath())
-                    .filter(Files::isExecutable)
-                    .findFirst();
-            final String advice =
-                    "weed is not on the path; install SeaweedFS 4.18, or micromamba for ./verify to do it";
-            assertTrue(program.isPresent() || !Boolean.getBoolean("tidemark.long"), advice);
-            assumeTrue(program.isPresent(), advice);
+            final Path program =
+                    OptionalProgram.require("weed", "install SeaweedFS 4.18, or micromamba for ./verify to do it");
             useDummyCredentials();
             final SeaweedFs server = new SeaweedFs();
             try {
-                server.start(program.orElseThrow());
+                server.start(program);
             } catch (final IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -19,10 +19,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log whose archive is in a real S3 server. */
+@Tag("slow")
+@Tag("sample-s3")
 class SeaweedFsArchiveTest {
     private static final Duration WAIT = TestDeadline.DEADLINE;
     private static final int RECORDS = 3_000;

@@ -20,6 +20,7 @@ import java.util.ServiceLoader;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** The contract, and what only an S3 store does, on a real server. */
+@Tag("slow")
 class SeaweedFsStoreTest extends ObjectStoreContract {
     private final SeaweedFs server = SeaweedFs.shared();
     private final URI empty = server.newLocation();

@@ -30,10 +30,12 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/operations/brokers.md. The brokers run in this JVM. */
+@Tag("slow")
 class BrokersGuideTest {
     private static final int PARTITIONS = 4;
 

@@ -41,7 +41,7 @@ final class ManualTest {
 
         assertEquals(
                 keys,
-                firstColumn(find("(?s)(.*)## Topic keys", page("reference/config.md"))
+                firstColumn(find("(?s)\\A(.*)## Topic keys", page("reference/config.md"))
                         .get(0)));
     }
 
@@ -114,7 +114,8 @@ final class ManualTest {
     void shouldNameOnlyClassesAndMethodsThatExist() throws IOException {
         Map<String, Path> sources = new HashMap<>();
         try (Stream<Path> modules = Files.walk(ROOT, 3)) {
-            for (Path source : modules.filter(path -> path.endsWith("src")).toList()) {
+            for (Path source : modules.filter(path -> path.endsWith("src") || path.endsWith("testing/watchdog"))
+                    .toList()) {
                 try (Stream<Path> files = Files.walk(source)) {
                     files.forEach(file -> sources.put(file.getFileName().toString(), file));
                 }
@@ -127,7 +128,9 @@ final class ManualTest {
             String[] parts = name.split("\\.", 2);
             Path source = sources.get(parts[0] + ".java");
             if (source == null
-                    || (parts.length == 2 && !Files.readString(source).contains(" " + parts[1] + "("))) {
+                    || (parts.length == 2
+                            && find(" (" + parts[1] + ")(?:\\(| = )", Files.readString(source))
+                                    .isEmpty())) {
                 missing.add(name);
             }
         }

@@ -27,10 +27,12 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tidemark works with a host's Agrona 1.x and ZooKeeper 3.8. The build copies their jars. */
+@Tag("slow")
 class OldDependenciesTest {
     private static final Pattern REPLACED_JAR = Pattern.compile("(agrona|zookeeper|zookeeper-jute)-\\d.*\\.jar");
     private static final Pattern REPLACED_TYPE =

@@ -39,6 +39,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Injects a fault in each phase of a live move between real ZooKeeper and etcd, with broker processes under load. */
 @Timeout(5_400)
+@Tag("slow")
 class LiveMoveFaultsTest {
     private static final long SEED = Long.getLong("tidemark.move.seed", 1);
     private static final int CASES =

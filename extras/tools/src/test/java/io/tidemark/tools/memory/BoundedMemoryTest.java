@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Starts a broker and {@link LoadMain} with 128 MiB each, and prints the figures of each load. The property {@code
  * tidemark.memory.factor} multiplies the sizes. {@code tidemark.memory.loads} is a regular expression for the loads.
  */
+@Tag("slow")
 class BoundedMemoryTest {
     private static final int FACTOR = Integer.getInteger("tidemark.memory.factor", 1);
     private static final String LOADS = System.getProperty("tidemark.memory.loads", ".*");

@@ -45,10 +45,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves running brokers between a real ZooKeeper and a real etcd, through the commands and the Java API. */
+@Tag("slow")
 class LiveMoveTest {
     private static CoordinationServers servers;
 

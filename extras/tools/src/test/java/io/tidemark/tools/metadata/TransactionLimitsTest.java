@@ -32,10 +32,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves and topic changes at the transaction limits of real servers. */
+@Tag("slow")
 class TransactionLimitsTest {
     private static final MigrationOptions WRITE = MigrationOptions.defaults();
 

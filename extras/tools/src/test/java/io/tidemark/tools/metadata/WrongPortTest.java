@@ -20,11 +20,13 @@ import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each port of a broker, ZooKeeper and etcd, given where another is expected. */
+@Tag("slow")
 final class WrongPortTest {
     @TempDir
     static Path directory;

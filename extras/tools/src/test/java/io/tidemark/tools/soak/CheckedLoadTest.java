@@ -14,6 +14,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CheckedLoadTest {
     @ParameterizedTest
     @CsvSource({"LOSS,LOST", "DUPLICATE,DUPLICATED", "REORDERING,REORDERED"})
+    @Tag("slow")
     void shouldFailOnExactlyThePlantedError(CheckedLoad.Plant plant, Anomaly expected, @TempDir Path directory) {
         BrokerConfig config = BrokerConfig.builder()
                 .brokerId(1)

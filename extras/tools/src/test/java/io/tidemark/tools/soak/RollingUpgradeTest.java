@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
 @Timeout(1800)
+@Tag("slow")
 class RollingUpgradeTest {
     private static final String C1 = "-XX:TieredStopAtLevel=1";
     private static final int RECORDS_PER_SECOND = 2_000;

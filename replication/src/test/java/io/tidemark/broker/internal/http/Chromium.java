@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
@@ -39,7 +40,7 @@ final class Chromium {
                 "sh",
                 "-c",
                 "exec \"$0\" \"$@\" 3<&0 4>&1 >&2",
-                System.getProperty("tidemark.chromium", "chromium"),
+                program().toString(),
                 "--headless",
                 "--remote-debugging-pipe",
                 "--disable-gpu",
@@ -61,6 +62,12 @@ final class Chromium {
         Thread reader = new Thread(this::readMessages, "chromium-reader");
         reader.setDaemon(true);
         reader.start();
+    }
+
+    private static Path program() {
+        return OptionalProgram.require(
+                System.getProperty("tidemark.chromium", "chromium"),
+                "install it (Debian: apt-get install chromium), or name it with -Dtidemark.chromium");
     }
 
     private void readMessages() {

@@ -32,10 +32,13 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The page in headless Chromium, with the real server and JSON, for generated metadata of 2,000 partitions. */
+@Tag("slow")
+@Tag("sample-browser")
 class StatusPageTest {
     private static final int PARTITIONS = 2000;
     private static final UUID COMPACTED = new UUID(2, 2);

@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ReassignmentPlanTest {
@@ -29,6 +30,7 @@ class ReassignmentPlanTest {
     private static final long EVENNESS = 1000;
 
     @Test
+    @Tag("slow")
     void shouldMatchAnExhaustiveSearch() {
         System.out.println("ReassignmentPlanTest: replay with -Dseed=" + SEED);
         Random random = new Random(SEED);
@@ -60,6 +62,7 @@ class ReassignmentPlanTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldGiveNewBrokersTheirShareOfEachOfManyTopics() {
         List<List<Integer>> before = roundRobin(1000, 6);
         List<TopicDescription> topics =

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -52,6 +53,7 @@ class StaleMetadataTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLeaveAFrozenLeaderAndController() {
         consumer.assign("t");
         sendAndRead(0);

@@ -12,12 +12,14 @@ import io.tidemark.client.ProducerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** More reads wait at a real broker than it accepts on one connection. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("slow")
 class ManyConsumersTest {
     @Test
     void shouldServeOtherRequestsWhileTenThousandReadsWait(@TempDir Path directory) {

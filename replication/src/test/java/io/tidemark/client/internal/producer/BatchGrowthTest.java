@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -206,6 +207,7 @@ class BatchGrowthTest {
 
     @ParameterizedTest
     @CsvSource({"2, 1024", "3, 1024", "30, 4096", "1000, 32768"})
+    @Tag("slow")
     void shouldNotLetTheStalledPartitionsOfOneBrokerFillTheBuffer(int partitions, int bufferKib) {
         pool = pool(bufferKib, true);
         Flood flood = new Flood(partitions);

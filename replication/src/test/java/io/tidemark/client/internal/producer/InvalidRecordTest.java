@@ -35,6 +35,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -80,6 +81,7 @@ class InvalidRecordTest {
     // Many batches are in flight, and each share of invalid records hits first, last and adjacent positions.
     @ParameterizedTest
     @CsvSource({"ALL, NONE, 1", "ALL, GZIP, 30", "ALL, NONE, 99", "LEADER, NONE, 1", "LEADER, GZIP, 30"})
+    @Tag("slow")
     void shouldStoreTheOtherRecordsOnceAndInOrder(Acks acks, Compression compression, int invalidPercent) {
         final String topic = topic(Map.of(
                 "cleanup.policy", "compact",

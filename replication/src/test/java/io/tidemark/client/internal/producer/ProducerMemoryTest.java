@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a client holds for sends and commits while its own thread is blocked and nothing completes. */
@@ -157,6 +158,7 @@ class ProducerMemoryTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRejectCommitsThatPileUpButNotThoseOfAnotherConsumer() {
         List<Consumer> consumers = IntStream.range(0, 2)
                 .mapToObj(i -> client.consumer(

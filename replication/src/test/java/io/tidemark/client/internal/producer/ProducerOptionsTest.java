@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionException;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -186,6 +187,7 @@ class ProducerOptionsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReturnFromCloseWhileACallbackBlocks() {
         Producer producer = client.producer();
         CompletableFuture<Boolean> release = new CompletableFuture<>();

@@ -39,6 +39,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -347,6 +348,7 @@ class ProducerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldFailForAnUnknownTopic() {
         final TidemarkException failure = failure(client.producer().send("nowhere", null, bytes(1)));
         assertInstanceOf(UnknownTopicException.class, failure);
