@@ -80,6 +80,10 @@
     <skipTests>false</skipTests>
     <!-- Skips all integration tests. -->
     <invoker.skip>${skipTests}</invoker.skip>
+    <!-- Skips only the projects in src/it, which Maven builds as a user would. -->
+    <example-projects.skip>${invoker.skip}</example-projects.skip>
+    <!-- A JUnit tag expression that selects the tests. ./verify sets it. -->
+    <test.tags>any() | none()</test.tags>
     <!-- Agrona needs this one flag; see the README. -->
     <tidemark.jvm>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED</tidemark.jvm>
     <!-- Most tests end before the optimizing compiler pays off. Those that need it are tagged "c2". -->
@@ -532,6 +536,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <groups>${test.tags}</groups>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
@@ -544,6 +549,10 @@
         <plugin>
           <artifactId>maven-invoker-plugin</artifactId>
           <version>3.9.1</version>
+          <configuration>
+            <skipInstallation>${example-projects.skip}</skipInstallation>
+            <skipInvocation>${example-projects.skip}</skipInvocation>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
@@ -620,6 +629,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
+              <groups>${test.tags}</groups>
               <excludedGroups>${test.c2.tag}</excludedGroups>
               <forkCount>${test.forks}</forkCount>
             </configuration>
@@ -631,7 +641,7 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <groups>c2</groups>
+              <groups>c2 &amp; (${test.tags})</groups>
               <reportNameSuffix>c2</reportNameSuffix>
               <!-- Allocation tests come first, before other tests add to the compiler's type profiles. -->
               <runOrder>alphabetical</runOrder>
@@ -683,6 +693,33 @@
       </build>
     </profile>
     <profile>
+      <!-- ./verify activates this. -->
+      <id>gate</id>
+      <properties>
+        <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Does nothing. Its line in Maven's output tells ./verify that the tests of a module have ended. -->
+                <id>module-done</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>testResources</goal>
+                </goals>
+                <configuration>
+                  <skip>true</skip>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>long</id>
       <activation>
         <property>
@@ -697,7 +734,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Compiles again what the test option of ./verify compiled without the linters. That leaves the marker. -->
+      <!-- Compiles again what ./verify compiled without the linters. It leaves the marker when it does that. -->
       <id>relint</id>
       <activation>
         <file>

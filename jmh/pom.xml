@@ -16,6 +16,8 @@
     <jraft.version>1.4.1</jraft.version>
     <!-- The smoke test runs benchmarks in its own JVM, and ProcessCpu needs this. -->
     <tidemark.jvm>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED -XX:-UseDynamicNumberOfCompilerThreads</tidemark.jvm>
+    <!-- ./verify sets this, because no test needs the merged jar. -->
+    <benchmarks-jar.skip>false</benchmarks-jar.skip>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
@@ -184,6 +186,7 @@
               <goal>shade</goal>
             </goals>
             <configuration>
+              <skip>${benchmarks-jar.skip}</skip>
               <finalName>benchmarks</finalName>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>

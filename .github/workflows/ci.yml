@@ -35,13 +35,17 @@ jobs:
       - name: Install Git and the programs that tests call
         run: |
           apt-get -qq update
-          apt-get -qq -y install ca-certificates git procps
+          apt-get -qq -y install ca-certificates e2fsprogs git procps
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
           # --long builds the previous release from its commit.
           fetch-depth: 0
           persist-credentials: false
+      - name: Install micromamba, with which ./verify installs the S3 server
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - uses: actions/cache@v4
         with:
           path: /root/.m2/repository
@@ -52,5 +56,7 @@ jobs:
         if: failure()
         with:
           name: test-reports
-          path: '**/target/*-reports/'
+          path: |
+            target/verify-*.log
+            **/target/*-reports/
           retention-days: 14

@@ -20,7 +20,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <mirror-maker.version>4.3.2</mirror-maker.version>
     <old-clients.skip>${invoker.skip}</old-clients.skip>
-    <!-- The gate runs the oldest and the newest client. -->
+    <!-- CI runs the oldest and the newest client. -->
     <middle-client.skip>true</middle-client.skip>
   </properties>
   <dependencies>

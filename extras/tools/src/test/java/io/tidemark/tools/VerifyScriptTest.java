@@ -1,0 +1,213 @@
+package io.tidemark.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code ./verify} and {@code .ci/run}, for a user who is not root, with a Maven that replays prepared results. */
+@DisabledOnOs(OS.WINDOWS)
+class VerifyScriptTest {
+    private static final Path REPOSITORY = Path.of("../..");
+    private static final String TOOLS = "awk bash cat cp cut dirname find grep mkdir mktemp rm sed sort tail tee touch";
+    private static final String SOURCE = "core/src/test/java/a/SampleTest.java";
+    private static final String REPORT = "core/target/surefire-reports/TEST-a.SampleTest.xml";
+    private static final String DONE = "[INFO] --- resources:3.5.0:testResources (module-done) @ tidemark-core ---\n";
+    private static final String PASSED = "  <testcase name=\"passes\" classname=\"a.SampleTest\" time=\"0.1\"/>\n";
+
+    @TempDir
+    Path root;
+
+    private record Result(int status, String output) {
+        void assertHas(int expectedStatus, String... texts) {
+            assertEquals(expectedStatus, status, output);
+            for (String text : texts) {
+                assertTrue(output.contains(text), () -> text + " is missing:\n" + output);
+            }
+        }
+    }
+
+    @BeforeEach
+    void layOut() throws IOException {
+        for (String file : "verify .ci/run testing/gate/programs.sh testing/gate/report.sh testing/gate/results.awk"
+                .split(" ", -1)) {
+            Files.createDirectories(root.resolve(file).getParent());
+            Files.copy(REPOSITORY.resolve(file), root.resolve(file), StandardCopyOption.COPY_ATTRIBUTES);
+        }
+        write("pom.xml", "<module>core</module>\n");
+        String kinds = Files.readString(root.resolve("verify")).replaceFirst("(?s).*\nkinds=\\(([^)]*)\\).*", "$1");
+        write(SOURCE, kinds.replaceAll("(\\S+)", "@Tag(\"sample-$1\")"));
+        for (String program : List.of("etcd", "chromium", "kcat", "weed")) {
+            program(program, "");
+        }
+        program("id", "echo 1000");
+        program("javac", "echo javac 17.0.1");
+        program("mvn", """
+                echo "$@" >>calls
+                mkdir -p core/target/surefire-reports
+                [ ! -f report.xml ] || { cp report.xml %1$s && touch -t 209901010000 %1$s; }
+                cat output
+                exit "$(cat status)"
+                """.formatted(REPORT));
+        for (String tool : TOOLS.split(" ", -1)) {
+            Path found = Stream.of(System.getenv("PATH").split(File.pathSeparator))
+                    .map(directory -> Path.of(directory, tool))
+                    .filter(Files::isExecutable)
+                    .findFirst()
+                    .orElseThrow();
+            Files.createSymbolicLink(root.resolve("bin").resolve(tool), found);
+        }
+        maven(0, DONE, PASSED);
+    }
+
+    @Test
+    void shouldPrintALinePerModuleAndKeepMavensOutputInAFile() throws Exception {
+        maven(0, "a line that a test logged\n" + DONE, PASSED);
+
+        Result result = run("./verify");
+
+        result.assertHas(0, "verify: 1 passed, 0 failed, 0 skipped", "./verify --full runs them");
+        assertTrue(result.output.lines().anyMatch(line -> line.matches(".* s +core +1 passed.*")), result.output);
+        assertFalse(result.output.contains("a test logged"), result.output);
+        assertTrue(Files.readString(root.resolve("target/verify-gate.log")).contains("a test logged"));
+    }
+
+    @Test
+    void shouldNameEveryFailureAlthoughMavenSucceeds() throws Exception {
+        maven(0, DONE, """
+                  <testcase name="first" classname="a.SampleTest" time="1,001.5">
+                    <failure message="expected: &lt;1&gt;&#10;more" type="AssertionError"><![CDATA[trace
+                  <testcase name="quoted" classname="a.Output" time="0"/>
+                ]]></failure>
+                  </testcase>
+                  <testcase name="second(int)[2]" classname="a.SampleTest" time="0">
+                    <error type="java.lang.NullPointerException"><![CDATA[trace]]></error>
+                  </testcase>
+                """ + PASSED);
+
+        run("./verify")
+                .assertHas(
+                        1,
+                        "a.SampleTest#first: expected: <1>\n",
+                        "a.SampleTest#second(int)[2]: java.lang.NullPointerException",
+                        REPORT,
+                        "verify: 1 passed, 2 failed, 0 skipped");
+    }
+
+    @Test
+    void shouldFailIfATestJvmEndsWithoutAReport() throws Exception {
+        maven(0, "[ERROR] There was a timeout in the fork\n" + DONE, PASSED);
+
+        run("./verify").assertHas(1, "There was a timeout in the fork");
+    }
+
+    @Test
+    void shouldNameACompilerErrorAndTheModulesThatItStopped() throws Exception {
+        maven(1, """
+                [ERROR] /core/Some.java:[3,7] cannot find symbol
+                [INFO] Tidemark core ...... FAILURE [  1.0 s]
+                [INFO] Tidemark tools ..... SKIPPED
+                """, "");
+
+        run("./verify")
+                .assertHas(1, "Some.java:[3,7] cannot find symbol", "failed: Tidemark core", "Tidemark tools, because");
+    }
+
+    @Test
+    void shouldReportTheTestsOfMissingProgramsAsLeftOut() throws Exception {
+        for (String program : List.of("chromium", "kcat", "weed")) {
+            Files.delete(root.resolve("bin").resolve(program));
+        }
+        maven(0, DONE, """
+                  <testcase name="reads" classname="a.SampleTest" time="0">
+                    <skipped type="TestAbortedException"><![CDATA[TestAbortedException: kcat is missing; Debian: get it
+                trace
+                ]]></skipped>
+                  </testcase>
+                """);
+
+        run("./verify").assertHas(0, "tests of SampleTest: kcat is missing; Debian: get it\n", "1 skipped");
+        run("./verify", "--long").assertHas(1, "chromium is missing; install it");
+        run(".ci/run").assertHas(1, "chromium is missing; install it");
+    }
+
+    @Test
+    void shouldFailIfASlowKindHasNoSample() throws Exception {
+        write(SOURCE, Files.readString(root.resolve(SOURCE)).replace("sample-crash", "sample-typo"));
+
+        run("./verify").assertHas(1, "no test has the tag sample-crash", "names no kind", "sample-typo");
+    }
+
+    @Test
+    void shouldNotCountTheReportOfAnEarlierRun() throws Exception {
+        Files.setLastModifiedTime(write(REPORT, PASSED), FileTime.fromMillis(1_000_000_000_000L));
+        Files.delete(root.resolve("report.xml"));
+
+        run("./verify").assertHas(1, "did not run: kind=crash", "verify: 0 passed");
+    }
+
+    @Test
+    void shouldRunTheRemainderWithTheLintersInCiEvenAfterAFailure() throws Exception {
+        maven(1, "[ERROR] Failed to execute goal\n", "");
+
+        run(".ci/run").assertHas(1);
+
+        List<String> calls = Files.readAllLines(root.resolve("calls"));
+        assertEquals(2, calls.size(), calls::toString);
+        String samples = calls.get(0).replaceFirst(".*-Dtest.tags=!slow \\| (.*?) -D.*", "$1");
+        assertTrue(calls.get(1).contains("-Dtest.tags=slow & !(" + samples + ")"), calls::toString);
+        assertFalse(calls.get(1).matches(".*(!lint|skip).*"), calls::toString);
+        assertTrue(Files.exists(root.resolve("core/target/unlinted")), "the linters would find nothing to compile");
+    }
+
+    @Test
+    void shouldFailIfANamedTestDidNotRun() throws Exception {
+        run("./verify", "--test", "SampleTest#pass*").assertHas(0, "verify: 1 passed");
+        run("./verify", "--test", "SampleTest#pass").assertHas(2, "no test ran");
+        run("./verify", "--quick", "--test", "SampleTest").assertHas(2, "cannot be combined");
+    }
+
+    private void maven(int status, String output, String report) throws IOException {
+        write("status", Integer.toString(status));
+        write("output", output);
+        write("report.xml", report);
+    }
+
+    private void program(String name, String script) throws IOException {
+        assertTrue(write("bin/" + name, "#!/bin/sh\n" + script + "\n").toFile().setExecutable(true));
+    }
+
+    private Path write(String file, String content) throws IOException {
+        Files.createDirectories(root.resolve(file).getParent());
+        return Files.writeString(root.resolve(file), content);
+    }
+
+    private Result run(String... arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(root.resolve("bin/bash").toString()));
+        command.addAll(List.of(arguments));
+        ProcessBuilder builder =
+                new ProcessBuilder(command).directory(root.toFile()).redirectErrorStream(true);
+        Map<String, String> environment = builder.environment();
+        environment.clear();
+        environment.put("PATH", root.resolve("bin").toString());
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        return new Result(process.waitFor(), output);
+    }
+}

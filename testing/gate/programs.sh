@@ -1,0 +1,77 @@
+# shellcheck shell=bash
+# Part of ./verify: installs the programs that the build and the tests need, or says how to install them.
+
+has() { # has COMMAND. macOS has a javac even without a JDK.
+  command -v "$1" >/dev/null 2>&1 && { [ "$1" != javac ] || javac -version >/dev/null 2>&1; }
+}
+
+install_with_apt() { # install_with_apt COMMAND DEBIAN-PACKAGE...: fails if the command is still missing
+  has "$1" && return
+  [ "$(id -u)" = 0 ] && has apt-get || return 1
+  echo "verify: $1 is missing; installing ${*:2} ..." >&2
+  mkdir -p target
+  # A package that brings a service must not start it here.
+  { apt-get -qq update && DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 apt-get -qq -y install "${@:2}"; } \
+    >target/verify-apt.log 2>&1 || tail -n 5 target/verify-apt.log >&2
+  has "$1"
+}
+
+stop_without() { # stop_without COMMAND ADVICE
+  echo "verify: $1 is missing; $2, and run ./verify again" >&2
+  exit 1
+}
+
+# A test that needs a missing program skips itself (OptionalProgram), and the summary names it. CI and --long need all.
+continue_without() { # continue_without COMMAND ADVICE
+  if $long || [ "${CI:-}" = true ]; then stop_without "$@"; fi
+  echo "verify: $1 is missing, so its tests will be left out; to run them, $2" >&2
+}
+
+need() { install_with_apt "$@" || stop_without "$1" "install it (Debian: apt-get install ${*:2})"; }
+want() { install_with_apt "$@" || continue_without "$1" "install it (Debian: apt-get install ${*:2})"; }
+
+install_build_programs() {
+  local version
+  need javac openjdk-17-jdk-headless
+  need mvn maven
+  version=$(javac -version 2>&1 | sed -nE 's/^javac ([0-9]+).*/\1/p')
+  ((version >= 17)) || stop_without "JDK 17 or newer" "javac is version $version. Debian: apt-get install openjdk-17-jdk-headless"
+}
+
+# The tests of the S3 store need SeaweedFS, which Debian does not have.
+install_weed() {
+  local home=$PWD/target/seaweedfs
+  has weed && return
+  if [ ! -x "$home/bin/weed" ] && has micromamba; then
+    echo "verify: installing SeaweedFS in target/seaweedfs ..." >&2
+    micromamba create -q -y -p "$home" -c conda-forge seaweedfs=4.18 >&2 || rm -rf "$home"
+  fi
+  if [ -x "$home/bin/weed" ]; then
+    export PATH=$PATH:$home/bin
+  else
+    continue_without weed "put weed of SeaweedFS 4.18 on the PATH, or install micromamba, which gets it from conda-forge"
+  fi
+}
+
+install_test_programs() {
+  install_build_programs
+  need etcd etcd-server
+  # Those who have Chromium under another name say so in this property.
+  [[ ${options[*]-} == *-Dtidemark.chromium=* ]] || want chromium chromium
+  want kcat kcat
+  install_weed
+}
+
+install_windows_programs() {
+  install_build_programs
+  need wine wine wine64
+  if [ -z "${WINDOWS_JAVA:-}" ]; then
+    export WINDOWS_JAVA=$PWD/target/windows/jdk/Library/lib/jvm/bin/java.exe
+    if [ ! -f "$WINDOWS_JAVA" ] && has micromamba; then
+      echo "verify: installing a Windows JDK in target/windows/jdk ..." >&2
+      micromamba create -q -y -p "$PWD/target/windows/jdk" --platform win-64 -c conda-forge openjdk=17.0.18 >&2
+    fi
+  fi
+  [ -f "$WINDOWS_JAVA" ] || stop_without "the Windows JDK $WINDOWS_JAVA" \
+    "set WINDOWS_JAVA to the java.exe of a JDK 17 or newer, or unset it and install micromamba, which gets one from conda-forge"
+}

@@ -1,0 +1,123 @@
+# shellcheck shell=bash
+# Part of ./verify: reads what Maven and the tests wrote, and prints a line per module and the summary.
+
+begin_report() {
+  report=$(mktemp -d)
+  trap 'rm -rf "$report"' EXIT
+  mkdir -p target
+  # results has a line per test (see results.awk), failures has those of the build, and modules those that ended.
+  touch "$report"/{begun,results,failures,modules}
+  report_began=$SECONDS
+}
+
+read_results() { # read_results MODULE: adds the test reports that this run wrote
+  local directory
+  echo "$1" >>"$report/modules"
+  for directory in "$1"/target/{surefire,failsafe}-reports; do
+    [ ! -d "$directory" ] || find "$directory" -name 'TEST-*.xml' -newer "$report/begun" \
+      -exec awk -v module="$1" -f testing/gate/results.awk {} + >>"$report/results"
+  done
+  [ ! -d "$1/target/invoker-reports" ] ||
+    find "$1/target/invoker-reports" -name '*.xml' -newer "$report/begun" \
+      -exec grep -lE '<build-job .*result="(failure|error)' {} + | sed 's/^/an example project failed: /' >>"$report/failures" ||
+    true
+}
+
+count_results() { # count_results [MODULE]
+  awk -F'\t' -v module="${1:-}" 'module == "" || $1 == module { n[$2]++ }
+    END { printf "%d passed, %d failed, %d skipped", n["passed"], n["failed"], n["skipped"] }' "$report/results"
+}
+
+has_result() { # has_result CLASS METHODS OUTCOME-REGEX. METHODS is a Surefire pattern, such as should*+other
+  local methods=${2//\*/.*}
+  awk -F'\t' -v class="$1" -v methods="^(${methods//+/|})([([{ ].*)?\$" -v outcome="^($3)\$" '
+    ($3 == class || index($3, class "$") == 1 || index($3, class "(") == 1) && $4 ~ methods && $2 ~ outcome { found = 1 }
+    END { exit !found }' "$report/results"
+}
+
+# Reads Maven's output. The profile gate ends the build of each module with an execution named module-done.
+report_modules() {
+  local line module
+  while IFS= read -r line; do
+    [[ $line == *"(module-done) @ "* ]] || continue
+    for module in $modules; do
+      [[ $line == *"@ tidemark-${module##*/} "* && -d $module/src ]] || continue
+      read_results "$module"
+      printf '%5d s  %-28s %s\n' $((SECONDS - report_began)) "$module" "$(count_results "$module")"
+    done
+  done
+}
+
+report_build() { # report_build LOG STATUS: finds the failures that no test report shows
+  local module crash='There was a timeout|forked VM terminated|error in the forked process|a test hangs'
+  for module in $modules; do
+    grep -qx "$module" "$report/modules" || read_results "$module"
+  done
+  {
+    sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?FAILURE .*/the build of this module failed: \1/p' "$1"
+    grep -E "^\[ERROR\].*($crash)" "$1" | sort -u | cut -c1-300 || true
+    if (($2 != 0)); then
+      # The compiler and Checkstyle name each violation, and Maven names each failed goal.
+      grep -E '^\[(ERROR|WARN|WARNING)\] .*\.java:\[?[0-9]|^\[ERROR\] Failed to execute' "$1" | grep -v '^\[ERROR\]   *' |
+        awk '!seen[$0]++' | cut -c1-400 | sed -n 1,60p | grep . || tail -n 15 "$1"
+      echo "Maven failed; see $1"
+    fi
+  } >>"$report/failures"
+  sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?SKIPPED$/\1, because a module that it needs was not built/p' "$1" >"$report/unbuilt"
+}
+
+report_samples() { # report_samples KIND...: fails a kind that has no sample, or whose sample did not run
+  local kind module sources=() files file class
+  for module in $modules; do
+    [ ! -d "$module/src/test/java" ] || sources+=("$module/src/test/java")
+  done
+  grep -roE --include='*.java' '@(Arch)?Tag\("sample-[^"]*"' "${sources[@]}" | sort -u >"$report/samples" || true
+  for kind in "$@"; do
+    files=$(sed -n "s/:@[A-Za-z]*(\"sample-$kind\"\$//p" "$report/samples")
+    [ -n "$files" ] || echo "no test has the tag sample-$kind; add it to a slow test of that kind"
+    for file in $files; do
+      class=${file#*/src/test/java/}
+      class=${class%.java}
+      # Maven's options can leave out a whole module, or select other tests.
+      ((${#options[@]})) || [ -s "$report/failures" ] || has_result "${class//\//.}" '*' '.*' ||
+        echo "the sample of a slow kind did not run: kind=$kind, file=$file"
+    done
+  done >"$report/missing"
+  grep -vE "\"sample-($(IFS='|' && echo "$*"))\"\$" "$report/samples" |
+    sed 's/^/this tag names no kind that .\/verify lists: /' >>"$report/missing" || true
+  cat "$report/missing" >>"$report/failures"
+}
+
+print_slowest() { # adds up the runs of a class, such as that with the rules of Windows
+  [ -s "$report/results" ] || return 0
+  printf '\nThe slowest test classes:\n'
+  LC_ALL=C awk -F'\t' '{ sub(/[($].*/, "", $3); seconds[$3] += $5 }
+    END { for (class in seconds) printf "%5.0f s  %s\n", seconds[class], class }' "$report/results" | sort -rn | sed -n 1,5p
+}
+
+print_summary() { # print_summary WHAT-THE-MODE-LEAVES-OUT: exits with 1 if anything failed
+  local left_out failures
+  left_out=$(
+    [ -z "$1" ] || echo "$1"
+    [ ! -f "$report/unbuilt" ] || cat "$report/unbuilt"
+    # A line per reason, with the classes that gave it.
+    awk -F'\t' '$2 == "skipped" {
+        reason = $6 ~ /tidemark\.long/ ? "only ./verify --long runs them" : $6 == "" ? "no reason given" : $6
+        class = $3; sub(/[($].*/, "", class); sub(/.*\./, "", class)
+        if (!seen[reason, class]++) classes[reason] = classes[reason] ", " class
+      }
+      END { for (reason in classes) print "tests of " substr(classes[reason], 3) ": " reason }' "$report/results" | sort
+  )
+  failures=$(
+    awk -F'\t' '$2 == "failed" { print $3 "#" $4 ": " $6 "\n  see " $7 }' "$report/results"
+    cat "$report/failures"
+  )
+  [ -z "$left_out" ] || printf '\nLeft out:\n%s\n' "$(sed 's/^/  /' <<<"$left_out")"
+  [ -z "$failures" ] || printf '\nFailures:\n%s\n' "$(sed 's/^/  /' <<<"$failures")"
+  printf '\nverify: %s\n' "$(count_results)"
+  if [ -n "$failures" ]; then
+    echo "verify: FAILED after $((SECONDS - report_began)) s"
+    exit 1
+  fi
+  echo "verify: passed in $((SECONDS - report_began)) s"
+}
