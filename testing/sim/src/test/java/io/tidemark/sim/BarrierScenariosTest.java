@@ -3,13 +3,11 @@ package io.tidemark.sim;
 import static io.tidemark.sim.BarrierScenarios.await;
 import static io.tidemark.sim.Checks.assertEquals;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link BarrierScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class BarrierScenariosTest {
     @Test
     @Setup(fsynced = true)

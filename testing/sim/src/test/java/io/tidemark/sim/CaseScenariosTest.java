@@ -6,13 +6,11 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link CaseScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class CaseScenariosTest {
     // RP-12, KIP-841: B starts a controlled shutdown while the write that adds it to the ISR is in flight.
     @Test

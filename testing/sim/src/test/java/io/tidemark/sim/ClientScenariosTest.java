@@ -5,13 +5,11 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.retention.LogFacts;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link ClientScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class ClientScenariosTest {
     /** A lower bound for a batch of ten records. */
     private static final int TEN_RECORDS_BYTES = 280;

@@ -8,13 +8,11 @@ import static io.tidemark.sim.CorruptionScenarios.log;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link CorruptionScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class CorruptionScenariosTest {
     // D-03: the same on the way to a consumer.
     @Test

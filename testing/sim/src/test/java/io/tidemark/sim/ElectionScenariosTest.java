@@ -10,13 +10,11 @@ import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link ElectionScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class ElectionScenariosTest {
     // RP-01: the follower restarts with a stale high watermark, and the leader dies before the first fetch.
     @Test

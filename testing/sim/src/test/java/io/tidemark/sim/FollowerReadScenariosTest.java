@@ -10,13 +10,11 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link FollowerReadScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class FollowerReadScenariosTest {
     private static final long MILLISECOND_NS = 1_000_000L;
 

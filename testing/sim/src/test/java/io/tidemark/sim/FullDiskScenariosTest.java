@@ -4,13 +4,11 @@ import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Disks fill up under live brokers (R8, R12a). */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class FullDiskScenariosTest {
     @Test
     void shouldMoveLeadershipOffAFullDiskAndRejoinWhenSpaceReturns(Scenario scenario) {

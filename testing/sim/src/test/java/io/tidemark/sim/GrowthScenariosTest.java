@@ -5,13 +5,11 @@ import static io.tidemark.sim.Checks.assertEquals;
 import io.tidemark.client.NewTopic;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Topics that are created while brokers are missing. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class GrowthScenariosTest {
     private static final String TOPIC = "growing";
 

@@ -6,13 +6,11 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link IsrScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class IsrScenariosTest {
     // RP-03: C lacks committed records, and the new leader's high watermark is stale.
     @Test

@@ -8,13 +8,11 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import io.tidemark.sim.MachineRules.Increment;
 import io.tidemark.sim.MachineSnapshots.Defect;
 import io.tidemark.statemachine.core.Records;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link MachineScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class MachineScenariosTest {
     @Test
     void shouldCompleteACommandWhoseRecordWasTrimmedDuringAPause(Scenario scenario) {

@@ -4,13 +4,11 @@ import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.MajorityScenarios.allowMajority;
 import static io.tidemark.sim.MajorityScenarios.powerOffAll;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link MajorityScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class MajorityScenariosTest {
     // RP-28: each broker is missing once, so later rounds start from an ISR of two.
     @Test

@@ -3,13 +3,11 @@ package io.tidemark.sim;
 import io.tidemark.client.internal.SteppedClient;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Topic names that differ in case only, on Windows (F23). */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class NameScenariosTest {
     private static final String LOWER = "side";
     private static final String UPPER = "Side";

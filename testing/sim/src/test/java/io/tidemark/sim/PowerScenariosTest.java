@@ -2,13 +2,11 @@ package io.tidemark.sim;
 
 import static io.tidemark.sim.Checks.assertTrue;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link PowerScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class PowerScenariosTest {
     // I-03: power fails at the moment of the last acknowledgement.
     @Test

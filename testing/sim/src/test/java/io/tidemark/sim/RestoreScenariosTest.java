@@ -6,13 +6,11 @@ import static io.tidemark.sim.RestoreScenarios.rollBack;
 import static io.tidemark.sim.RestoreScenarios.rollBackAfter;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link RestoreScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class RestoreScenariosTest {
     @Test
     void shouldRejectAStoreThatLacksATopic() {

@@ -4,13 +4,11 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.SnapshotScenarios.restore;
 
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The scenarios on the subject of {@link SnapshotScenarios} that no mutant needs. */
 @ExtendWith(ScenarioExtension.class)
-@Tag("slow")
 final class SnapshotScenariosTest {
     @Test
     @Setup(replicationFactor = 2, minIsr = 1)
