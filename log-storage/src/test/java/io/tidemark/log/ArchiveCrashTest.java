@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Crashes at each step of uploads, local deletion and a restore. A step is a change of a file, or the moment before or
- * after a request to the store. The gate takes a sample of the steps.
+ * after a request to the store. CI takes a sample of the steps.
  */
 @Tag("slow")
 class ArchiveCrashTest {
