@@ -120,13 +120,13 @@ class MalformedRequestTest {
         }
     }
 
-    // Only a Produce request may be this large, so the broker needs the request's header to decide.
+    // Only a Produce request may be this large. The broker decides when it has the first part, which is 4 KiB.
     @Test
-    void shouldRejectALargeRequestAfterItsHeader() {
+    void shouldRejectALargeRequestAfterItsFirstPart() {
+        ByteBuffer start = ByteBuffer.allocate(8 << 10).putInt((16 << 20) + 1);
+        start.put(KafkaSocket.encode(MetadataApiTest.request("orders"), 12, 0));
         try (KafkaSocket socket = cluster.connect(1)) {
-            socket.write(
-                    ByteBuffer.allocate(Integer.BYTES).putInt((16 << 20) + 1).array());
-            socket.write(KafkaSocket.encode(MetadataApiTest.request("orders"), 12, 0));
+            socket.write(start.array());
             assertTrue(socket.isClosedByBroker());
         }
     }
