@@ -1,6 +1,7 @@
 package io.tidemark.coordination.spi;
 
 import io.tidemark.coordination.Change;
+import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationClosedException;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Entry;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -54,10 +56,13 @@ public final class WatchFeed implements Watch {
     private final Map<Key, Change> changes = new LinkedHashMap<>();
     private @Nullable Listing snapshot;
     private @Nullable Throwable degraded;
+    /** Outlasts the delivery of {@link #degraded}. Read without the lock. */
+    private volatile @Nullable Throwable interruption;
+
     private long revision;
     private boolean started;
     private boolean scheduled;
-    private boolean closed;
+    private volatile boolean closed;
     private @Nullable Thread delivering;
 
     /**
@@ -127,6 +132,7 @@ public final class WatchFeed implements Watch {
             snapshot = state;
             changes.clear();
             degraded = null;
+            interruption = null;
             revision = state.revision();
             latest.clear();
             known.clear();
@@ -181,8 +187,13 @@ public final class WatchFeed implements Watch {
     /** Queues a notification like {@link #degraded}, but leaves its delivery to {@link #pump}. */
     public void offerDegraded(Throwable cause) {
         synchronized (lock) {
-            if (!closed) {
-                degraded = cause;
+            if (closed) {
+                return;
+            }
+            degraded = cause;
+            boolean isRejected = interruption != null && !(interruption instanceof ConnectionLostException);
+            if (!isRejected || !(cause instanceof ConnectionLostException)) {
+                interruption = cause;
             }
         }
     }
@@ -283,10 +294,21 @@ public final class WatchFeed implements Watch {
         return ready;
     }
 
-    /** Rejects the watch: fails {@link #ready} if it is still incomplete, and notifies the listener. */
+    @Override
+    public Optional<Throwable> interruption() {
+        return closed
+                ? Optional.of(new CoordinationClosedException("the watch or its client is closed: dir=" + dir))
+                : Optional.ofNullable(interruption);
+    }
+
+    /**
+     * Reports a rejection: fails {@link #ready} if it is still incomplete, and notifies the listener. The back end must
+     * keep trying, and supply a snapshot when the service accepts the watch again.
+     */
     public void refuse(Throwable cause) {
+        offerDegraded(cause);
         ready.fail(cause);
-        degraded(cause);
+        pump();
     }
 
     @Override

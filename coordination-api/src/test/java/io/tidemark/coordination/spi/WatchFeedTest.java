@@ -2,9 +2,11 @@ package io.tidemark.coordination.spi;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.ConnectionLostException;
@@ -20,6 +22,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.TreeMap;
@@ -159,6 +162,24 @@ final class WatchFeedTest {
         feed.degraded(new ConnectionLostException("planned"));
         runAll();
         assertEquals(List.of("snapshot []", "changes [a=2] at 2", "degraded planned"), told);
+    }
+
+    @Test
+    void shouldTellWhyItIsInterruptedUntilTheNextSnapshot() {
+        WatchFeed feed = feed(telling);
+        assertEquals(Optional.empty(), feed.interruption());
+        Throwable lost = new ConnectionLostException("lost");
+        feed.degraded(lost);
+        runAll();
+        assertEquals(Optional.of(lost), feed.interruption());
+        Throwable denied = new AccessDeniedException("denied");
+        feed.refuse(denied);
+        feed.degraded(lost);
+        assertEquals(Optional.of(denied), feed.interruption());
+        feed.snapshot(new Listing(1, List.of()));
+        assertEquals(Optional.empty(), feed.interruption());
+        feed.close();
+        assertInstanceOf(CoordinationClosedException.class, feed.interruption().orElseThrow());
     }
 
     @Test
