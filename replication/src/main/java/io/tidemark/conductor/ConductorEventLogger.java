@@ -7,6 +7,7 @@ import io.tidemark.conductor.session.Registration;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Key;
 import io.tidemark.log.DiskFullException;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;
@@ -124,6 +125,8 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     void registered(Registration registration) {
         isStartReported = true;
+        // The first failure of the next outage is logged again.
+        unexpectedFailures.set(0);
         LOG.info(
                 "Broker {} registered: incarnation={}, intactSince={}, clusterId={}",
                 brokerId,
@@ -169,9 +172,17 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
         } else if (cause instanceof CoordinationException || Long.bitCount(unexpectedFailures.incrementAndGet()) != 1) {
             LOG.debug("Broker {} is retrying a failed coordination call", brokerId, cause);
         } else if (cause instanceof BrokerIdInUseException) {
-            LOG.warn("Broker {} cannot register yet: {}", brokerId, cause.getMessage());
+            LOG.warn("Broker {} cannot register yet: {}", brokerId, LogText.escape(lastFailure));
         } else if (cause instanceof DiskFullException) {
             LOG.warn("Broker {} is waiting for disk space: {}", brokerId, cause.getMessage());
+        } else if (cause instanceof StorageException) {
+            LOG.warn("Broker {} is waiting until it can write to its data directory: {}", brokerId, cause.getMessage());
+        } else if (cause instanceof MetadataFormatException) {
+            LOG.error(
+                    "Broker {} is waiting because the coordination service holds a value that cannot be read: {};"
+                            + " repair that key",
+                    brokerId,
+                    LogText.escape(lastFailure));
         } else {
             LOG.warn(
                     "Broker {} is retrying after an unexpected exception: times={}",

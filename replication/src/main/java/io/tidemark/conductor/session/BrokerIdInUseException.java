@@ -1,6 +1,6 @@
 package io.tidemark.conductor.session;
 
-/** A registration attempt must wait, because a process on another copy of the data directory may hold the broker id. */
+/** A registration attempt must wait, because another process may still hold the broker id. */
 public final class BrokerIdInUseException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -14,10 +14,8 @@ import io.tidemark.coordination.SessionExpiredException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.DiskFullException;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -42,9 +40,10 @@ import org.jspecify.annotations.Nullable;
  * {@link State} advances in declaration order and returns to WAITING after a failure.
  *
  * <p>An existing registration is handled according to its owner. If this session owns it, a write with an unknown
- * outcome succeeded. If it has another storage id, another broker has the same id, and this one fails. If it was made
- * from these same files, it is stale (this process holds the directory lock) and is deleted conditionally. Otherwise
- * this directory may be a copy of a running broker's, and the registered address is probed first.
+ * outcome succeeded. If it was made from these same files, it is stale (this process holds the directory lock) and is
+ * deleted conditionally. Otherwise another directory or another copy of this one made it, and the registered address is
+ * probed. This broker fails if another directory's broker replies there. It waits for the registration to end if none
+ * does, because that broker may be its dead predecessor.
  */
 public final class BrokerSession {
     /** The progress of the current registration attempt. */
@@ -108,8 +107,11 @@ public final class BrokerSession {
     private int attempt;
     /** Whether the incarnation is still serving after its session expired. */
     private boolean hasLapsed;
-    /** A running broker waits for disk space or file descriptors, whereas a starting one reports the problem. */
+    /** A running broker waits for its disk or for the repair of a value, whereas a starting one reports the fault. */
     private boolean hasRegistered;
+
+    /** Whether the last attempt found another process's registration, whose end makes the next attempt due. */
+    private boolean isIdTaken;
 
     /** The first incarnation that this process began. */
     private long firstIncarnation = Long.MAX_VALUE;
@@ -173,6 +175,10 @@ public final class BrokerSession {
     /** Ends the incarnation if its key was deleted or replaced. Ignores revisions older than the registration. */
     public void ownKeySeen(Optional<Entry> entry, long revision) {
         Registration current = registration;
+        if (isIdTaken && entry.isEmpty()) {
+            isIdTaken = false;
+            nextAttemptNs = nowNs;
+        }
         if (current == null || revision < current.version().createRevision()) {
             return;
         }
@@ -277,6 +283,7 @@ public final class BrokerSession {
 
     private void open() {
         state = State.OPENING;
+        isIdTaken = false;
         int current = ++attempt;
         calls.then(
                 coordination.openSession(profile.sessionTtl()),
@@ -385,7 +392,11 @@ public final class BrokerSession {
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
             begin(current, with, clusterId, incarnation, found);
         } catch (MetadataFormatException broken) {
-            reject("the coordination service holds a value that cannot be read: " + broken.getMessage());
+            if (hasRegistered) {
+                failed(current, broken);
+            } else {
+                reject("the coordination service holds a value that cannot be read: " + broken.getMessage());
+            }
         }
     }
 
@@ -425,11 +436,28 @@ public final class BrokerSession {
         } else if (other.storageId().equals(profile.storageId())) {
             resolveSameStorage(current, with, entry, other);
         } else {
-            reject("broker id is in use by another data directory: brokerId=" + profile.brokerId() + ", host="
-                    + other.host() + ", port=" + other.port() + ", storageId=" + other.storageId()
-                    + ", ownStorageId=" + profile.storageId() + "; give each broker its own id, or wait until the"
-                    + " session of the stopped broker has expired");
+            resolveOtherStorage(current, other);
         }
+    }
+
+    /** Never replaces the registration: the other broker may be alive, and unreachable only from here. */
+    private void resolveOtherStorage(int current, BrokerRegistration other) {
+        String problem = "broker id is in use by another data directory: brokerId=" + profile.brokerId() + ", host="
+                + other.host() + ", port=" + other.port() + ", storageId=" + other.storageId() + ", ownStorageId="
+                + profile.storageId();
+        probe(current, other, isServing -> {
+            if (isServing) {
+                reject(problem + "; give each broker its own id, or stop that broker first");
+            } else {
+                String reason = problem + "; no such broker replies at that address, so this one waits until its"
+                        + " session has expired; if it is still running, stop it or give each broker its own id";
+                if (hasLapsed) {
+                    hasLapsed = false;
+                    events.lost(reason);
+                }
+                failed(current, new BrokerIdInUseException(reason));
+            }
+        });
     }
 
     /** Handles a registration that was made from this directory, or from its original or a copy of it. */
@@ -438,21 +466,38 @@ public final class BrokerSession {
         Runnable replace = () -> commit(
                 current, Txn.builder().delete(entry.key(), entry.version()).build(), result -> read(current, with));
         if (other.incarnation() > directory.incarnation()) {
-            probe(current, other, null);
+            probeCopy(current, other, null);
         } else if (other.incarnation() < firstIncarnation && directory.mayBeCopy()) {
-            probe(current, other, replace);
+            probeCopy(current, other, replace);
         } else if (other.incarnation() < firstIncarnation
                 || (other.host().equals(profile.host()) && other.port() == profile.port())) {
             replace.run();
         } else {
             // Two copies began the same incarnation and the other won, so this one lacks what that incarnation writes.
             calls.then(
-                    directory.recordLoss(), done -> probe(current, other, null), failure -> failed(current, failure));
+                    directory.recordLoss(),
+                    done -> probeCopy(current, other, null),
+                    failure -> failed(current, failure));
         }
     }
 
     /** Rejects this broker if the other is serving. Otherwise runs {@code replace}, or without it waits and retries. */
-    private void probe(int current, BrokerRegistration other, @Nullable Runnable replace) {
+    private void probeCopy(int current, BrokerRegistration other, @Nullable Runnable replace) {
+        probe(current, other, isServing -> {
+            if (isServing && !hasRegistered) {
+                reject(copyProblem(other)
+                        + "; stop that broker first, or give this one its own id and an empty directory");
+            } else if (isServing || replace == null) {
+                // Its address may be unreachable only from here.
+                failed(current, new BrokerIdInUseException(copyProblem(other) + "; waiting for its session to end"));
+            } else {
+                replace.run();
+            }
+        });
+    }
+
+    /** Asks whether the other broker is serving. If it does not reply, {@link #tick} fails the attempt. */
+    private void probe(int current, BrokerRegistration other, Consumer<Boolean> then) {
         if (current != attempt) {
             return;
         }
@@ -462,20 +507,9 @@ public final class BrokerSession {
         calls.then(
                 started,
                 isServing -> {
-                    if (current != attempt) {
-                        return;
-                    }
-                    probe = null;
-                    if (isServing && !hasRegistered) {
-                        reject(copyProblem(other)
-                                + "; stop that broker first, or give this one its own id and an empty directory");
-                    } else if (isServing || replace == null) {
-                        // Its address may be unreachable only from here.
-                        failed(
-                                current,
-                                new BrokerIdInUseException(copyProblem(other) + "; waiting for its session to end"));
-                    } else {
-                        replace.run();
+                    if (current == attempt) {
+                        probe = null;
+                        then.accept(isServing);
                     }
                 },
                 failure -> failed(current, failure));
@@ -500,16 +534,12 @@ public final class BrokerSession {
                     }
                 },
                 failure -> {
-                    if (failure instanceof StorageException && !(hasRegistered && isShortage(failure))) {
+                    if (failure instanceof StorageException && !hasRegistered) {
                         reject("cannot persist the new incarnation in the data directory: " + failure.getMessage());
                     } else {
                         failed(current, failure);
                     }
                 });
-    }
-
-    private static boolean isShortage(Throwable failure) {
-        return failure instanceof DiskFullException || NoDescriptorException.explains(failure);
     }
 
     private void register(
@@ -593,6 +623,7 @@ public final class BrokerSession {
             reject("the coordination client was closed, or has failed and logged the cause: " + failure.getMessage());
             return;
         }
+        isIdTaken = failure instanceof BrokerIdInUseException;
         if (!(failure instanceof SessionExpiredException)) {
             events.attemptFailed(failure);
         }

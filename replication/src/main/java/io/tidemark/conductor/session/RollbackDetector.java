@@ -130,7 +130,9 @@ public final class RollbackDetector {
             // A rebuild removes the key, but only while brokers are stopped.
             problem = found.isPresent() || hasWritten ? compare(key, found, confirmed) : null;
         } catch (MetadataFormatException corrupt) {
-            problem = "the coordination service holds a value that cannot be read: " + corrupt.getMessage();
+            // This is no evidence of a rollback, and the operator can repair the value.
+            failed(corrupt);
+            return;
         }
         if (problem != null) {
             onRollback.accept(problem);

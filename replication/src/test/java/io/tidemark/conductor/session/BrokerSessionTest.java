@@ -32,6 +32,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BrokerSessionTest {
     private final VirtualCluster cluster = new VirtualCluster();
@@ -163,6 +166,7 @@ class BrokerSessionTest {
         cluster.await("registered", () -> other.registered.size() == 1);
 
         Subject subject = new Subject(1, "storage-1");
+        subject.isOtherServing = true;
         cluster.await("rejected", () -> subject.rejected != null);
 
         String text = String.valueOf(subject.rejected);
@@ -174,6 +178,76 @@ class BrokerSessionTest {
         cluster.advance(VirtualCluster.TTL);
         assertEquals(1, stored(1).incarnation());
         assertEquals("storage-other", stored(1).storageId());
+    }
+
+    // The predecessor's address refuses the connection, or its host is gone and nothing replies.
+    @ParameterizedTest
+    @NullSource
+    @ValueSource(booleans = false)
+    void shouldWaitForTheRegistrationOfADeadPredecessorToEnd(Boolean probed) {
+        Subject before = new Subject(1, "storage-wiped");
+        cluster.await("registered", () -> before.registered.size() == 1);
+        Subject after = new Subject(1, "storage-1");
+        after.isOtherServing = probed;
+
+        cluster.advance(Duration.ofSeconds(30));
+        assertEquals("storage-wiped", stored(1).storageId());
+        assertTrue(after.failures.get(0) instanceof BrokerIdInUseException, after.failures::toString);
+        int attempts = after.failures.size();
+        cluster.await("the start of a backoff", () -> after.failures.size() > attempts);
+        cluster.faults().partition(before.client);
+        cluster.faults().expireSession(before.registered.get(0).session());
+        cluster.advance(Duration.ofMillis(200));
+
+        assertNull(after.rejected);
+        assertEquals("storage-1", stored(1).storageId());
+        assertEquals(2, stored(1).incarnation());
+    }
+
+    @Test
+    void shouldStopServingWhileAnotherDirectoryHoldsItsId() {
+        Subject subject = new Subject(1, "storage-1", true);
+        cluster.await("registered", () -> subject.registered.size() == 1);
+        cluster.faults().disconnect(subject.client);
+        Subject other = new Subject(1, "storage-other");
+        cluster.await("replaced", () -> other.registered.size() == 1);
+
+        cluster.faults().heal(subject.client);
+        cluster.await("fenced", () -> subject.lost.size() == 1);
+        assertTrue(subject.lost.get(0).contains("in use by another data directory"), subject.lost::toString);
+        other.session.close().toCompletableFuture().join();
+
+        cluster.await("registered again", () -> subject.registered.size() == 2);
+        assertEquals(3, stored(1).incarnation());
+    }
+
+    @Test
+    void shouldRegisterAgainAfterADiskErrorHasPassed() {
+        Subject subject = new Subject(1, "storage-1");
+        cluster.await("registered", () -> subject.registered.size() == 1);
+        subject.directory.failure = new StorageException("Input/output error");
+        subject.session.lose("a log has failed");
+        cluster.await("two attempts", () -> subject.failures.size() >= 2);
+
+        subject.directory.failure = null;
+
+        cluster.await("registered again", () -> subject.registered.size() == 2);
+        assertNull(subject.rejected);
+    }
+
+    @Test
+    void shouldRegisterAgainAfterAMalformedValueWasRepaired() {
+        Subject subject = new Subject(1, "storage-1");
+        cluster.await("registered", () -> subject.registered.size() == 1);
+        cluster.put(MetadataKeys.CONTROLLER_EPOCH, "seven");
+        subject.session.lose("a log has failed");
+        cluster.await("two attempts", () -> subject.failures.size() >= 2);
+        assertTrue(subject.failures.get(0) instanceof MetadataFormatException, subject.failures::toString);
+
+        cluster.put(MetadataKeys.CONTROLLER_EPOCH, "7");
+
+        cluster.await("registered again", () -> subject.registered.size() == 2);
+        assertNull(subject.rejected);
     }
 
     // CO-01: the registration commits, but its reply is lost.
