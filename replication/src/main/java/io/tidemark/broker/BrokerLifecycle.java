@@ -439,8 +439,12 @@ final class BrokerLifecycle {
         }
         ThreadParker parker = new ThreadParker();
         created.maintenance().wakeUp(parker::wakeUp);
-        DiskProbe probe =
-                new DiskProbe(new SystemFileSystem(), config.dataDirectory(), nanoClock.nanoTime(), this::fail);
+        DiskProbe probe = new DiskProbe(
+                new SystemFileSystem(),
+                config.dataDirectory(),
+                nanoClock.nanoTime(),
+                created.maintenance()::writeProblem,
+                this::fail);
         created.maintenance().eachCycle(probe::onTime);
         maintenanceThread = AgentThread.start(
                 threadName("maintenance"),

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the broker's incarnation when a lane has stalled or exited, or a call to the disk does not return, so that other
- * brokers take over its partitions. The broker does not register again until the stall is over.
+ * Ends the broker's incarnation when a lane has stalled or exited, a call to the disk does not return, or the disk
+ * rejects writes, so that other brokers take over its partitions. The broker registers again when that is over.
  */
 final class LaneWatchdog {
     /** No request waits for maintenance, and a busy disk can delay its fsyncs and deletions for many seconds. */
@@ -20,10 +20,12 @@ final class LaneWatchdog {
     private final List<Watchdog> fsyncs = new ArrayList<>();
     private final List<Watchdog> loads = new ArrayList<>();
     private final Watchdog upkeep;
+    private final MaintenanceAgent disk;
     private final ConductorEventLogger log;
 
     LaneWatchdog(List<LaneAgent> lanes, MaintenanceAgent disk, long sessionTtlNs, ConductorEventLogger log) {
         this.lanes = List.copyOf(lanes);
+        this.disk = disk;
         this.log = log;
         long timeoutNs = Watchdog.timeoutNs(sessionTtlNs);
         upkeep = new Watchdog(disk::runningUpkeep, () -> true, Math.max(timeoutNs, UPKEEP_TIMEOUT_MIN_NS));
@@ -37,6 +39,13 @@ final class LaneWatchdog {
     /** Ticks the session, or ends it during a stall. Must be called many times per session timeout. */
     int tick(BrokerSession session, long nowNs) {
         String stalled = findStalled(nowNs);
+        String unwritable = disk.writeProblem();
+        if (unwritable != null) {
+            if (session.state() != BrokerSession.State.WAITING) {
+                session.lose(unwritable);
+            }
+            return 0;
+        }
         if (stalled == null) {
             return session.tick(nowNs);
         }

@@ -69,6 +69,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private boolean isCheckpointFailing;
     private long upkeeps;
     private volatile long runningUpkeep;
+    private volatile @Nullable String writeProblem;
 
     private volatile Optional<String> clusterId;
     private volatile long controllerEpoch;
@@ -140,6 +141,16 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
      */
     long runningUpkeep() {
         return runningUpkeep;
+    }
+
+    /** Says why the data directory rejects writes, which fences the broker. Null says that it accepts them again. */
+    public void writeProblem(@Nullable String problem) {
+        writeProblem = problem;
+    }
+
+    @Nullable
+    String writeProblem() {
+        return writeProblem;
     }
 
     private int upkeep() {

@@ -1,7 +1,6 @@
 package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
@@ -17,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class FailedDiskTest {
     @Test
-    void shouldHandOverWhenTheDiskOfAnIdleLeaderRejectsWrites(@TempDir Path root) throws IOException {
+    void shouldHandOverWhileTheDiskOfAnIdleLeaderRejectsWrites(@TempDir Path root) throws IOException {
         try (Cluster cluster = new Cluster(root)) {
             cluster.sessionTtl(Duration.ofMinutes(10));
             cluster.startAll(3);
@@ -36,10 +35,14 @@ class FailedDiskTest {
 
                 Cluster.await("a smaller ISR", () -> cluster.state("t", 0).isr().size() == 2);
                 BrokerState state = leader.state();
-                assertEquals(BrokerState.Status.FAILED, state.status());
+                assertEquals(BrokerState.Status.FENCED, state.status());
                 assertTrue(state.reason().startsWith("the data directory cannot be written"), state::reason);
-                assertInstanceOf(IOException.class, state.cause().orElseThrow());
                 assertEquals(1, producer.send("t", null, new byte[1]).join().offset());
+
+                Files.delete(file.resolve("entry"));
+
+                Cluster.await("a full ISR", () -> cluster.state("t", 0).isr().size() == 3);
+                assertEquals(BrokerState.Status.RUNNING, leader.state().status());
             }
         }
     }

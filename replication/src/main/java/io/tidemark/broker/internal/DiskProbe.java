@@ -9,6 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and fsyncs a small file in the data directory at intervals. A broker would otherwise miss the failure of its
@@ -16,24 +18,46 @@ import java.util.function.BiConsumer;
  */
 public final class DiskProbe {
     static final String FILE_NAME = "tidemark.probe";
+    static final String LOCK_FILE_NAME = ".lock";
     static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
     static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** After this many failures in a row, the disk counts as failed. */
-    static final int FAILURES_MAX = 4;
+    /** After this many failures in a row, the broker is fenced until a write succeeds. */
+    static final int FAILURES_TO_FENCE = 4;
+
+    /** After this many failures in a row, the disk counts as dead. They take about a minute. */
+    static final int FAILURES_MAX = 60;
 
     private static final long NEARLY_FULL_BYTES = 1 << 20;
 
     private final FileSystem files;
     private final Path directory;
+    private final Consumer<@Nullable String> onProblem;
     private final BiConsumer<String, Throwable> onFailed;
+    private final Identity original;
     private long dueNs;
     private int failures;
 
-    public DiskProbe(FileSystem files, Path directory, long nowNs, BiConsumer<String, Throwable> onFailed) {
+    /** The lock file stays open, so no other file can take its key. */
+    private record Identity(String mountId, @Nullable Object lockKey) {}
+
+    /**
+     * Creates a probe for a directory that this process has locked.
+     *
+     * @param onProblem receives the reason to fence the broker, and null when the directory can be written again
+     * @param onFailed called at most once, when the broker cannot continue with this directory
+     */
+    public DiskProbe(
+            FileSystem files,
+            Path directory,
+            long nowNs,
+            Consumer<@Nullable String> onProblem,
+            BiConsumer<String, Throwable> onFailed) {
         this.files = files;
         this.directory = directory;
+        this.onProblem = onProblem;
         this.onFailed = onFailed;
+        this.original = identity();
         this.dueNs = nowNs + INTERVAL_NS;
     }
 
@@ -44,16 +68,49 @@ public final class DiskProbe {
         dueNs = nowNs + INTERVAL_NS;
         try {
             write(nowNs);
-            failures = 0;
+            succeeded();
         } catch (NoSpaceException | NoDescriptorException shortage) {
             // The broker outlasts these, and reports them where they affect a log.
-            failures = 0;
+            if (failures < FAILURES_TO_FENCE || shortage instanceof NoSpaceException) {
+                succeeded();
+            }
         } catch (IOException e) {
             dueNs = nowNs + RETRY_NS;
-            if (failures + 1 == FAILURES_MAX) {
-                onFailed.accept("the data directory cannot be written: dataDirectory=" + directory + ", cause=" + e, e);
+            if (failures + 1 == FAILURES_TO_FENCE) {
+                onProblem.accept(problem(e));
+            } else if (failures + 1 == FAILURES_MAX) {
+                onFailed.accept(problem(e), e);
             }
             failures++;
+        }
+    }
+
+    private String problem(IOException cause) {
+        return "the data directory cannot be written: dataDirectory=" + directory + ", cause=" + cause;
+    }
+
+    private void succeeded() {
+        if (failures < FAILURES_TO_FENCE) {
+            failures = 0;
+        } else if (identity().equals(original)) {
+            onProblem.accept(null);
+            failures = 0;
+        } else {
+            // The open logs and the lock belong to files that the path no longer leads to.
+            IOException replaced = new IOException(
+                    "the data directory was replaced or mounted again while the broker ran: dataDirectory="
+                            + directory);
+            onFailed.accept(String.valueOf(replaced.getMessage()), replaced);
+            failures = FAILURES_MAX;
+        }
+    }
+
+    private Identity identity() {
+        String mountId = files.mountId(directory);
+        try {
+            return new Identity(mountId, files.fileKey(directory.resolve(LOCK_FILE_NAME)));
+        } catch (IOException unknown) {
+            return new Identity(mountId, null);
         }
     }
 

@@ -1,8 +1,10 @@
 package io.tidemark.broker.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
@@ -17,10 +19,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DiskProbeTest {
     private final FaultyFileSystem disk = new FaultyFileSystem();
     private final List<String> reports = new ArrayList<>();
+
+    private String problem;
 
     @TempDir
     Path directory;
@@ -30,7 +35,11 @@ class DiskProbeTest {
 
     @BeforeEach
     void create() {
-        probe = new DiskProbe(disk, directory, nowNs, (reason, cause) -> reports.add(reason));
+        probeOn(disk);
+    }
+
+    private void probeOn(FileSystem files) {
+        probe = new DiskProbe(files, directory, nowNs, text -> problem = text, (reason, cause) -> reports.add(reason));
     }
 
     private void run(int rounds) {
@@ -72,12 +81,48 @@ class DiskProbeTest {
         run(DiskProbe.FAILURES_MAX);
 
         assertEquals(List.of(), reports);
+        assertNull(problem);
+    }
+
+    @Test
+    void shouldFenceTheBrokerUntilAWriteSucceeds() {
+        disk.failAll(Call.FORCE, file -> true, new IOException("Input/output error"));
+        run(DiskProbe.FAILURES_TO_FENCE - 1);
+        assertNull(problem);
+        run(1);
+        assertTrue(problem.startsWith("the data directory cannot be written"), problem);
+
+        disk.heal();
+        run(1);
+
+        assertNull(problem);
+        assertEquals(List.of(), reports);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldResumeOnlyInTheDirectoryThatItHasLocked(boolean isOriginal) throws IOException {
+        directory = Files.createDirectory(directory.resolve("data"));
+        Files.createFile(directory.resolve(DiskProbe.LOCK_FILE_NAME));
+        probeOn(new SystemFileSystem());
+        Path away = Files.move(directory, directory.resolveSibling("away"));
+        run(DiskProbe.FAILURES_TO_FENCE);
+
+        if (isOriginal) {
+            Files.move(away, directory);
+        } else {
+            Files.createDirectory(directory);
+        }
+        run(2);
+
+        assertEquals(isOriginal, problem == null, problem);
+        assertEquals(isOriginal ? 0 : 1, reports.size(), reports::toString);
     }
 
     @Test
     void shouldReplaceAFileThatItCannotOpen() throws IOException {
         Path file = Files.createDirectory(directory.resolve(DiskProbe.FILE_NAME));
-        probe = new DiskProbe(new SystemFileSystem(), directory, nowNs, (reason, cause) -> reports.add(reason));
+        probeOn(new SystemFileSystem());
 
         run(DiskProbe.FAILURES_MAX);
 
