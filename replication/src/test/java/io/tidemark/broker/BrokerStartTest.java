@@ -141,6 +141,24 @@ class BrokerStartTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void shouldStartInAnEmptyDirectoryOnceTheSessionOfItsPredecessorHasEnded() {
+        Coordination old = store.connect(CoordinationConfig.defaults());
+        Broker before = Broker.start(config(1).sessionTtl(Duration.ofSeconds(4)).build(), old);
+        int port = Integer.parseInt(before.address().substring(before.address().indexOf(':') + 1));
+        // The session outlives the broker, as after a kill.
+        store.faults().disconnect(old);
+        before.abort();
+        BrokerConfig.Builder wiped = config(1).port(port).dataDirectory(root.resolve("empty"));
+
+        try (Broker after = Broker.start(wiped.build(), client)) {
+            assertEquals("registered: incarnation=2", after.state().reason());
+        } finally {
+            old.close();
+        }
+    }
+
     // A failed start must not block the next one.
     @Test
     void shouldStartWhenTheReasonIsGone() {

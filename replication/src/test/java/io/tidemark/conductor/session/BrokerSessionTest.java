@@ -250,6 +250,28 @@ class BrokerSessionTest {
         assertNull(subject.rejected);
     }
 
+    @Test
+    void shouldNotTakeAMalformedCheckpointForARollback() {
+        Subject subject = new Subject(1, "storage-1");
+        cluster.await("registered", () -> subject.registered.size() == 1);
+        cluster.put(MetadataKeys.brokerCheckpoint(1), "seven");
+        RollbackDetector detector = new RollbackDetector(
+                1,
+                subject.client,
+                new CoordinationCalls(cluster.queue("detector")),
+                subject.directory,
+                subject::rejected,
+                subject::attemptFailed);
+        cluster.onTick(now -> detector.tick(subject.session.registration(), now));
+        detector.changed();
+        cluster.await("two attempts", () -> subject.failures.size() >= 2);
+
+        cluster.put(MetadataKeys.brokerCheckpoint(1), "7");
+
+        cluster.await("a checkpoint", detector::hasWritten);
+        assertNull(subject.rejected);
+    }
+
     // CO-01: the registration commits, but its reply is lost.
     @Test
     void shouldFindItselfRegisteredWhenTheReplyToTheRegistrationIsLost() {
