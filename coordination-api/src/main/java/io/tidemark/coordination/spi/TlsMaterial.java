@@ -9,9 +9,11 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
+import java.security.Signature;
 import java.security.cert.Certificate;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
@@ -22,17 +24,19 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and certificates loaded from a {@link TlsConfig}. Back ends reload them for each connection to pick up
- * renewed certificates. Errors never quote file contents. Immutable.
+ * The keys and certificates loaded from a {@link TlsConfig}. A back end gets them from a {@link TlsCache} for each
+ * connection, to pick up renewed certificates. Errors never quote file contents. Immutable.
  */
 public final class TlsMaterial {
     private static final int FILE_SIZE_BYTES_MAX = 16 * 1024 * 1024;
+    private static final Map<String, String> SIGNATURES =
+            Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
 
     private final X509ExtendedTrustManager trust;
     private final Optional<KeyManagerFactory> keys;
 
-    private TlsMaterial(X509ExtendedTrustManager trust, Optional<KeyManagerFactory> keys) {
-        this.trust = trust;
+    TlsMaterial(TlsConfig config, X509ExtendedTrustManager checking, Optional<KeyManagerFactory> keys) {
+        this.trust = config.verifyHostname() ? checking : new NoHostnameTrustManager(checking);
         this.keys = keys;
     }
 
@@ -42,31 +46,18 @@ public final class TlsMaterial {
      * @throws CoordinationException if a file or password is unreadable or invalid
      */
     public static TlsMaterial read(TlsConfig config) {
-        try {
-            X509ExtendedTrustManager checking = trustManager(config.trust());
-            return new TlsMaterial(
-                    config.verifyHostname() ? checking : new NoHostnameTrustManager(checking),
-                    config.key().isPresent()
-                            ? Optional.of(keyManagers(config.key().get()))
-                            : Optional.empty());
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException unusable) {
-            throw new CoordinationException(
-                    "TLS files cannot be used: trust=" + name(config.trust()) + ", key=" + name(config.key())
-                            + "; check their paths, permissions, formats and passwords",
-                    unusable);
-        }
+        return new TlsCache(config).get();
+    }
+
+    static CoordinationException unusable(TlsConfig config, Exception cause) {
+        return new CoordinationException(
+                "TLS files cannot be used: trust=" + name(config.trust()) + ", key=" + name(config.key())
+                        + "; check their paths, permissions, formats and passwords",
+                cause);
     }
 
     private static String name(Optional<TlsStore> store) {
         return store.map(given -> given.format() + " " + given.file()).orElse("none");
-    }
-
-    private static X509ExtendedTrustManager trustManager(Optional<TlsStore> store)
-            throws IOException, GeneralSecurityException {
-        return trustManagerOf(
-                store.isPresent()
-                        ? parseTrustStore(contents(store.get()), store.get().format(), password(store.get()))
-                        : null);
     }
 
     /**
@@ -112,10 +103,7 @@ public final class TlsMaterial {
         return trusted;
     }
 
-    private static KeyManagerFactory keyManagers(TlsStore store) throws IOException, GeneralSecurityException {
-        char @Nullable [] password = password(store);
-        char[] entryPassword = password == null ? new char[0] : password;
-        KeyStore own = parseKeyStore(contents(store), store.format(), password);
+    static KeyManagerFactory keyManagersOf(KeyStore own, char[] entryPassword) throws GeneralSecurityException {
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         factory.init(own, entryPassword);
         return factory;
@@ -140,7 +128,30 @@ public final class TlsMaterial {
         return own;
     }
 
-    private static byte[] contents(TlsStore store) throws IOException {
+    /**
+     * Returns false if a private key does not belong to a certificate, as when only one of them has been renewed. The
+     * JDK loads such a pair, and then fails every handshake. A key other than RSA, EC or EdDSA is not checked.
+     *
+     * @throws GeneralSecurityException if the key cannot sign
+     */
+    public static boolean isPair(PrivateKey key, Certificate certificate) throws GeneralSecurityException {
+        String algorithm = SIGNATURES.get(key.getAlgorithm());
+        if (algorithm == null) {
+            return true;
+        }
+        if (!key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())) {
+            return false;
+        }
+        Signature signature = Signature.getInstance(algorithm);
+        signature.initSign(key);
+        signature.update((byte) 1);
+        byte[] signed = signature.sign();
+        signature.initVerify(certificate.getPublicKey());
+        signature.update((byte) 1);
+        return signature.verify(signed);
+    }
+
+    static byte[] contents(TlsStore store) throws IOException {
         return SystemSeam.readFile(store.file(), FILE_SIZE_BYTES_MAX);
     }
 
@@ -162,7 +173,7 @@ public final class TlsMaterial {
         return new PemFile(TypedText.decode(text));
     }
 
-    private static char @Nullable [] password(TlsStore store) {
+    static char @Nullable [] password(TlsStore store) {
         return store.password().map(Secret::reveal).map(String::toCharArray).orElse(null);
     }
 
@@ -177,7 +188,7 @@ public final class TlsMaterial {
     }
 
     /**
-     * Returns a client context for JDK sockets.
+     * Returns a new context for JDK sockets. It has no session to resume, so its first handshake checks certificates.
      *
      * @throws CoordinationException if the JDK does not support TLS
      */

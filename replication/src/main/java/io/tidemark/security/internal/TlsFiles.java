@@ -14,12 +14,11 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.PrivateKey;
-import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.Map;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -42,8 +41,7 @@ final class TlsFiles {
     private static final String PEM_START = "-----BEGIN";
     private static final Pattern ENCRYPTED_KEY = Pattern.compile("BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED");
     private static final String GENERAL_ADVICE = "check its contents, format and password";
-    private static final Map<String, String> SIGNATURES =
-            Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
+    private static final List<String> KEY_TYPES = List.of("RSA", "EC", "EdDSA");
 
     private final SecurityConfig config;
 
@@ -125,7 +123,7 @@ final class TlsFiles {
         Set<String> subjects = new HashSet<>();
         for (KeyManager manager : keyManagers()) {
             if (manager instanceof X509KeyManager own) {
-                for (String algorithm : SIGNATURES.keySet()) {
+                for (String algorithm : KEY_TYPES) {
                     for (String alias :
                             Objects.requireNonNullElse(own.getClientAliases(algorithm, null), new String[0])) {
                         subjects.add(own.getCertificateChain(alias)[0]
@@ -144,7 +142,9 @@ final class TlsFiles {
             if (store.getKey(alias, password) instanceof PrivateKey key
                     && store.getCertificate(alias) instanceof X509Certificate certificate) {
                 checkValidity(certificate);
-                checkPair(key, certificate);
+                if (!TlsMaterial.isPair(key, certificate)) {
+                    throw new GeneralSecurityException(WRONG_KEY);
+                }
                 hasKey = true;
             }
         }
@@ -160,26 +160,6 @@ final class TlsFiles {
             throw new CertificateException(
                     "the certificate has expired or is not valid yet (" + e.getMessage() + ")", e);
         }
-    }
-
-    /** The JDK loads a mismatched pair, as when only one of two files has been renewed, and fails every handshake. */
-    private static void checkPair(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
-        String algorithm = SIGNATURES.get(key.getAlgorithm());
-        if (algorithm == null) {
-            return;
-        }
-        if (key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())) {
-            Signature signature = Signature.getInstance(algorithm);
-            signature.initSign(key);
-            signature.update((byte) 1);
-            byte[] signed = signature.sign();
-            signature.initVerify(certificate.getPublicKey());
-            signature.update((byte) 1);
-            if (signature.verify(signed)) {
-                return;
-            }
-        }
-        throw new GeneralSecurityException(WRONG_KEY);
     }
 
     private static TlsStore.Format format(Optional<TlsStore.Format> configured, String contents) throws IOException {

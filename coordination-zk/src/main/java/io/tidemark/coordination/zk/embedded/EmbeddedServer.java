@@ -5,6 +5,7 @@ import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.LibraryClasses;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
@@ -45,6 +46,7 @@ final class EmbeddedServer implements CoordinationServer {
     private final Member own;
     private final MemberAddresses addresses;
     private final Config config;
+    private final @Nullable TlsCache tls;
     private final Path path;
     private final MemberThreads threads;
     private final StateWriter stateWriter;
@@ -68,6 +70,7 @@ final class EmbeddedServer implements CoordinationServer {
         this.members = members;
         this.own = own;
         this.config = config;
+        tls = config.security().tls().map(TlsCache::new).orElse(null);
         addresses = new MemberAddresses(own, members.bind());
         path = MemberDirectory.of(config);
         threads = new MemberThreads(config.name(), this::fail);
@@ -140,7 +143,7 @@ final class EmbeddedServer implements CoordinationServer {
 
     private void run() {
         try (IdentityFile file = IdentityFile.lock(path)) {
-            Membership membership = new Membership(members, config, file);
+            Membership membership = new Membership(members, config, file, tls);
             boolean runs = !membership.identity().isRemoved();
             while (runs) {
                 runPeer(membership);
@@ -182,7 +185,7 @@ final class EmbeddedServer implements CoordinationServer {
         String removed = "the member was removed from its ensemble: id=" + own.id() + ", members="
                 + membership.roster() + "; start this broker with the others' addresses and the scheme zk, or move the"
                 + " directory away and add the member again";
-        Greeter.announceRemoval(membership, config.security().tls().orElse(null), stopRequest);
+        Greeter.announceRemoval(membership, tls, stopRequest);
         if (!joined.isDone()) {
             throw new CoordinationException(removed);
         }
@@ -207,7 +210,7 @@ final class EmbeddedServer implements CoordinationServer {
                     new MemberDirectory(path, membership.roster().all().size());
             directory.files().onFailure(this::fail);
             membership.load(directory.files());
-            peer = new MemberPeer(membership, addresses, config, threads::report);
+            peer = new MemberPeer(membership, addresses, config, tls, threads::report);
             peer.open(directory);
             started.complete(null);
             supervise(peer, directory, membership);

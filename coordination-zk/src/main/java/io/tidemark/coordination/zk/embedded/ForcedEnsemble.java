@@ -3,6 +3,7 @@ package io.tidemark.coordination.zk.embedded;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.Greeting.Position;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
@@ -53,7 +54,8 @@ final class ForcedEnsemble {
 
     private static @Nullable Greeting ask(Member member, CoordinationServer.Config config) {
         try {
-            return GreetingWire.ask(member, config.security().tls().orElse(null));
+            return GreetingWire.ask(
+                    member, config.security().tls().map(TlsCache::new).orElse(null));
         } catch (GreetingWire.Unanswered earlierRelease) {
             throw new CoordinationException(
                     "another member runs and does not report its state: member=" + member + "; stop it first",

@@ -1,13 +1,15 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.zk.embedded.GreetingPace.Outcome;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,26 +19,23 @@ import org.slf4j.LoggerFactory;
  * the members must still learn each other's marks. Thread-safe.
  */
 final class Greeter {
-    static final long SHORT_PAUSE_MS = 400;
-
     private static final Logger LOG = LoggerFactory.getLogger(Greeter.class);
-    private static final long LONG_PAUSE_MS = 5_000;
     private static final int ANNOUNCEMENTS_MAX = 10;
 
     private final Member to;
     private final Membership membership;
-    private final @Nullable TlsConfig tls;
+    private final @Nullable TlsCache tls;
     private final Semaphore wakeUps = new Semaphore(0);
     private volatile @Nullable Socket socket;
     private volatile boolean isClosed;
 
-    private Greeter(Member to, Membership membership, @Nullable TlsConfig tls) {
+    private Greeter(Member to, Membership membership, @Nullable TlsCache tls) {
         this.to = to;
         this.membership = membership;
         this.tls = tls;
     }
 
-    static Greeter start(Member to, Membership membership, @Nullable TlsConfig tls) {
+    static Greeter start(Member to, Membership membership, @Nullable TlsCache tls) {
         Greeter greeter = new Greeter(to, membership, tls);
         SystemSeam.newDaemonThread(Thread.currentThread().getName() + "-greeter-" + to.id(), greeter::run)
                 .start();
@@ -44,7 +43,7 @@ final class Greeter {
     }
 
     /** The others may not know that the removal was committed, and may have no quorum to find out. */
-    static void announceRemoval(Membership membership, @Nullable TlsConfig tls, CountDownLatch stop)
+    static void announceRemoval(Membership membership, @Nullable TlsCache tls, CountDownLatch stop)
             throws InterruptedException {
         Roster roster = membership.roster();
         for (int attempt = 0; attempt < ANNOUNCEMENTS_MAX; attempt++) {
@@ -56,7 +55,7 @@ final class Greeter {
                     return;
                 }
             }
-            if (stop.await(SHORT_PAUSE_MS, TimeUnit.MILLISECONDS)) {
+            if (stop.await(GreetingPace.SHORT_PAUSE_MS, TimeUnit.MILLISECONDS)) {
                 return;
             }
         }
@@ -74,11 +73,11 @@ final class Greeter {
 
     private void run() {
         try {
+            GreetingPace pace = new GreetingPace(to);
             while (!isClosed) {
                 // A member of the earlier release logs an error for each greeting.
-                boolean isSettled = membership.lacksGreetings(to.serverId())
-                        || (greet() && membership.greeting().hasQuorum());
-                if (wakeUps.tryAcquire(isSettled ? LONG_PAUSE_MS : SHORT_PAUSE_MS, TimeUnit.MILLISECONDS)) {
+                Outcome outcome = membership.lacksGreetings(to.serverId()) ? Outcome.SETTLED : greet();
+                if (wakeUps.tryAcquire(pace.pauseMsAfter(outcome, membership.roster()), TimeUnit.MILLISECONDS)) {
                     wakeUps.drainPermits();
                 }
             }
@@ -87,17 +86,20 @@ final class Greeter {
         }
     }
 
-    private boolean greet() {
+    private Outcome greet() {
         try (Socket opened = GreetingWire.newSocket(tls)) {
             socket = opened;
             if (isClosed) {
-                return false;
+                return Outcome.FAILED;
             }
             GreetingWire.connect(opened, to);
-            return PeerPorts.greet(opened, to, membership);
+            boolean isAdmitted = PeerPorts.greet(opened, to, membership);
+            return isAdmitted && membership.greeting().hasQuorum() ? Outcome.SETTLED : Outcome.REPLIED;
         } catch (IOException failed) {
             LOG.debug("cannot greet a member: member={}", to, failed);
-            return false;
+            return failed instanceof SSLException || failed instanceof GreetingWire.Unanswered
+                    ? Outcome.FAILED
+                    : Outcome.ABSENT;
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -34,7 +34,7 @@ final class GreetingWire {
 
     private GreetingWire() {}
 
-    static Socket newSocket(@Nullable TlsConfig tls) throws IOException {
+    static Socket newSocket(@Nullable TlsCache tls) throws IOException {
         return tls == null ? new Socket() : new TlsPeerSockets(tls).createSSLSocket();
     }
 
@@ -48,7 +48,7 @@ final class GreetingWire {
     }
 
     /** Returns the greeting of a member, without being one. */
-    static Greeting ask(Member member, @Nullable TlsConfig tls) throws IOException {
+    static Greeting ask(Member member, @Nullable TlsCache tls) throws IOException {
         try (Socket socket = newSocket(tls)) {
             connect(socket, member);
             return exchange(socket, null);

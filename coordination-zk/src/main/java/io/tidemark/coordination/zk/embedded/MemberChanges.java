@@ -10,6 +10,7 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.ZkCoordinationProvider;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import io.tidemark.coordination.zk.embedded.Survey.NotYet;
@@ -23,6 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Changes the member list by one conditional write of {@link Roster#CHANGE_KEY} per member. The members adopt it on
@@ -38,6 +40,7 @@ final class MemberChanges implements CoordinationMembers {
 
     private final MemberList uri;
     private final CoordinationConfig config;
+    private final @Nullable TlsCache tls;
 
     /** The last list that the members reported, in case the URI names only one that is being removed. */
     private volatile List<Member> known = List.of();
@@ -50,6 +53,7 @@ final class MemberChanges implements CoordinationMembers {
     MemberChanges(MemberList uri, CoordinationConfig config) {
         this.uri = uri;
         this.config = config;
+        tls = config.tls().map(TlsCache::new).orElse(null);
     }
 
     @Override
@@ -246,7 +250,7 @@ final class MemberChanges implements CoordinationMembers {
                 try {
                     List<Member> seeds =
                             Stream.concat(uri.all().stream(), known.stream()).toList();
-                    Survey survey = new Survey(seeds, config.tls().orElse(null));
+                    Survey survey = new Survey(seeds, tls);
                     known = survey.roster().all();
                     return step.attempt(survey);
                 } catch (NotYet obstacle) {

@@ -1,8 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationServer;
-import io.tidemark.coordination.TlsConfig;
-import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.io.StringReader;
@@ -62,7 +61,7 @@ final class MemberPeer extends QuorumPeer {
     private final Member own;
     private final MemberAddresses addresses;
     private final Consumer<Throwable> onFailure;
-    private final @Nullable TlsConfig tls;
+    private final @Nullable TlsCache tls;
     private @Nullable TlsClientPort tlsPort;
     private @Nullable ZKDatabase database;
     private volatile Roster roster;
@@ -72,6 +71,7 @@ final class MemberPeer extends QuorumPeer {
             Membership membership,
             MemberAddresses addresses,
             CoordinationServer.Config config,
+            @Nullable TlsCache tls,
             Consumer<Throwable> onFailure)
             throws IOException {
         this.membership = membership;
@@ -79,7 +79,7 @@ final class MemberPeer extends QuorumPeer {
         roster = membership.roster();
         own = membership.identity().own();
         this.onFailure = onFailure;
-        tls = config.security().tls().orElse(null);
+        this.tls = tls;
         if (tls != null) {
             Internals.set(QuorumPeer.class, "x509Util", this, new TlsPeerSockets(tls));
         }
@@ -110,7 +110,7 @@ final class MemberPeer extends QuorumPeer {
         database = directory.newDatabase();
         setZKDatabase(database);
         if (tls != null) {
-            var unused = TlsMaterial.read(tls);
+            var unused = tls.get();
         }
         setQuorumVerifier(verifier(roster), false);
         initConfigInZKDatabase();

@@ -3,6 +3,7 @@ package io.tidemark.coordination.zk.embedded;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.Greeting.Position;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
@@ -32,13 +33,14 @@ final class Membership {
     private static final long MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
 
     /** Lets an ensemble that has grown from this one member greet it before it starts a new one. */
-    private static final long ALONE_NS = TimeUnit.MILLISECONDS.toNanos(3 * Greeter.SHORT_PAUSE_MS);
+    private static final long ALONE_NS = TimeUnit.MILLISECONDS.toNanos(3 * GreetingPace.SHORT_PAUSE_MS);
 
     private static final long SWITCH_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final MemberList uri;
     private final CoordinationServer.Config config;
     private final IdentityFile file;
+    private final @Nullable TlsCache tls;
     private final @Nullable Identity storedAtStart;
     private final Contacts contacts = new Contacts();
     private final LongSupplier nanoClock = SystemSeam.nanoClock();
@@ -58,10 +60,12 @@ final class Membership {
     private long nextMarkNs;
 
     /** Reads the identity, and rejects a directory of another member. */
-    Membership(MemberList uri, CoordinationServer.Config config, IdentityFile file) throws IOException {
+    Membership(MemberList uri, CoordinationServer.Config config, IdentityFile file, @Nullable TlsCache tls)
+            throws IOException {
         this.uri = uri;
         this.config = config;
         this.file = file;
+        this.tls = tls;
         identity = file.resolve(uri, config.id());
         storedAtStart = file.read();
     }
@@ -88,9 +92,7 @@ final class Membership {
 
     void startGreeting() {
         greeters.forEach(Greeter::close);
-        greeters = others().map(member ->
-                        Greeter.start(member, this, config.security().tls().orElse(null)))
-                .toList();
+        greeters = others().map(member -> Greeter.start(member, this, tls)).toList();
     }
 
     void detach() {

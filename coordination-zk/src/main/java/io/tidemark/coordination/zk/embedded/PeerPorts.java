@@ -1,6 +1,6 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -29,9 +29,9 @@ final class PeerPorts extends QuorumCnxManager {
     private static final int PEEK_BYTES = 24;
 
     private final Membership membership;
-    private final @Nullable TlsConfig tls;
+    private final @Nullable TlsCache tls;
 
-    PeerPorts(MemberPeer peer, Membership membership, @Nullable TlsConfig tls) {
+    PeerPorts(MemberPeer peer, Membership membership, @Nullable TlsCache tls) {
         // The last argument moves accepted connections off the listener's thread.
         super(
                 peer,

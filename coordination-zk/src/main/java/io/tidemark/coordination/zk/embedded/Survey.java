@@ -2,7 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.EnsembleMember.State;
-import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.util.Comparator;
@@ -19,7 +19,7 @@ final class Survey {
             .thenComparing(Greeting::hasData)
             .thenComparingLong(greeting -> greeting.roster().version());
 
-    private final @Nullable TlsConfig tls;
+    private final @Nullable TlsCache tls;
     private final Map<String, Greeting> replies = new HashMap<>();
     private final Map<String, String> failures = new TreeMap<>();
     private final Greeting reference;
@@ -32,7 +32,7 @@ final class Survey {
         }
     }
 
-    Survey(List<Member> seeds, @Nullable TlsConfig tls) throws NotYet {
+    Survey(List<Member> seeds, @Nullable TlsCache tls) throws NotYet {
         this.tls = tls;
         seeds.forEach(this::ask);
         Greeting seed = replies.values().stream()

@@ -7,8 +7,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.tidemark.coordination.TlsConfig;
-import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.spi.TlsCache;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import org.apache.zookeeper.server.NettyServerCnxnFactory;
@@ -16,14 +15,14 @@ import org.apache.zookeeper.server.ServerCnxnFactory;
 
 /**
  * Mutual TLS on the client port. ZooKeeper's secure mode takes its keys from system properties, so this puts a TLS
- * handler in front of its plaintext mode. The files are read for each connection.
+ * handler in front of its plaintext mode.
  */
 final class TlsClientPort {
     private final NettyServerCnxnFactory factory = Internals.create(NettyServerCnxnFactory.class);
     private final ServerBootstrap bootstrap =
             (ServerBootstrap) Internals.get(NettyServerCnxnFactory.class, "bootstrap", factory);
 
-    TlsClientPort(TlsConfig tls) {
+    TlsClientPort(TlsCache tls) {
         // ZooKeeper never stops the thread of its own group.
         Internals.set(
                 NettyServerCnxnFactory.class,
@@ -34,7 +33,7 @@ final class TlsClientPort {
         bootstrap.childHandler(new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel channel) {
-                SSLEngine engine = TlsMaterial.read(tls).context().createSSLEngine();
+                SSLEngine engine = tls.get().context().createSSLEngine();
                 engine.setUseClientMode(false);
                 engine.setSSLParameters(TlsPeerSockets.accepting());
                 channel.pipeline().addLast(new SslHandler(engine), plaintext);

@@ -1,8 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
-import io.tidemark.coordination.TlsConfig;
-import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.spi.TlsCache;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -12,11 +11,11 @@ import javax.net.ssl.SSLSocketFactory;
 import org.apache.zookeeper.common.QuorumX509Util;
 import org.jspecify.annotations.Nullable;
 
-/** Mutual TLS on the quorum and election ports. The files are read for each connection. Thread-safe. */
+/** Mutual TLS on the quorum and election ports. Thread-safe. */
 final class TlsPeerSockets extends QuorumX509Util {
-    private final TlsConfig tls;
+    private final TlsCache tls;
 
-    TlsPeerSockets(TlsConfig tls) {
+    TlsPeerSockets(TlsCache tls) {
         this.tls = tls;
     }
 
@@ -58,9 +57,9 @@ final class TlsPeerSockets extends QuorumX509Util {
 
     private SSLSocketFactory factory() throws IOException {
         try {
-            return TlsMaterial.read(tls).context().getSocketFactory();
+            return tls.get().context().getSocketFactory();
         } catch (CoordinationException unusable) {
-            // A file may be unreadable while it is replaced. Only this connection must fail.
+            // The next connection reads the files again.
             throw new IOException(unusable.getMessage(), unusable);
         }
     }

@@ -14,11 +14,13 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TestIdentity;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
+import io.tidemark.coordination.spi.TlsCache;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -26,7 +28,9 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -137,9 +141,35 @@ class EmbeddedEnsembleTest {
                         .toList());
     }
 
+    // Every connection after the renewal needs the new key, because the trust store then lacks the old certificate.
+    @Test
+    void shouldOpenTheKeyStoreOncePerRenewal() throws IOException {
+        TestIdentity old = TestIdentity.create(root, "old", "ip:127.0.0.1");
+        TestIdentity renewed = TestIdentity.create(root, "renewed", "ip:127.0.0.1");
+        Path key = Files.copy(old.pkcs12(), root.resolve("key.p12"));
+        Path trust = Files.copy(old.certificatePem(), root.resolve("trust.pem"));
+        AtomicInteger openings = new AtomicInteger();
+        Secret counted = Secret.from(() -> {
+            openings.incrementAndGet();
+            return TestIdentity.PASSWORD;
+        });
+        TlsConfig tls = TlsConfig.ofTrust(TlsStore.of(trust)).withKey(TlsStore.of(key, counted));
+        try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN.with(tls))) {
+            ensemble.up(1, 2, 3);
+            assertEquals(3, openings.get());
+            ensemble.stop(3);
+            Files.move(renewed.pkcs12(), key, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(renewed.certificatePem(), trust, StandardCopyOption.ATOMIC_MOVE);
+            ensemble.up(3);
+            Await.until(openings::toString, () -> openings.get() >= 6);
+            assertEquals(6, openings.get());
+            ensemble.write("/renewed");
+        }
+    }
+
     /** Returns 1 if the port speaks TLS and rejects the client, and 0 if nothing listens there. */
     private static int rejections(TlsConfig tls, int port) throws IOException {
-        try (SSLSocket socket = new TlsPeerSockets(tls).createSSLSocket()) {
+        try (SSLSocket socket = new TlsPeerSockets(new TlsCache(tls)).createSSLSocket()) {
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             // In TLS 1.3 the client's handshake ends before the server checks the certificate.
             socket.setEnabledProtocols(new String[] {"TLSv1.2"});

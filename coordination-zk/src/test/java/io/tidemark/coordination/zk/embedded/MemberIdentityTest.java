@@ -13,6 +13,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.TestIdentity;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -105,7 +106,7 @@ class MemberIdentityTest {
 
     /** Returns false if nothing listens on the port, as on a follower. */
     private static boolean rejectsAtQuorumPort(int clientPort, TlsConfig tls, Greeting own) throws IOException {
-        try (Socket socket = GreetingWire.newSocket(tls)) {
+        try (Socket socket = GreetingWire.newSocket(new TlsCache(tls))) {
             try {
                 GreetingWire.connect(socket, new Member(0, 0, "127.0.0.1", clientPort - 1));
             } catch (IOException follower) {

@@ -15,6 +15,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
+import io.tidemark.coordination.spi.TlsCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -95,7 +96,7 @@ final class TestEnsemble implements AutoCloseable {
     Greeting greeting(int id) {
         try {
             var member = new MemberList.Member(id, id, "127.0.0.1", ports.get(id - 1));
-            return GreetingWire.ask(member, security.tls().orElse(null));
+            return GreetingWire.ask(member, security.tls().map(TlsCache::new).orElse(null));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
