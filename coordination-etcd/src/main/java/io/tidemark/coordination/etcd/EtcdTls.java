@@ -8,16 +8,17 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.spi.TlsMaterial;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 
-/** Loads the TLS files for each connection attempt, to pick up renewed certificates. Immutable. */
+/** Checks the TLS files at each connection attempt, to pick up renewed certificates. Thread-safe. */
 final class EtcdTls {
-    private final Optional<TlsConfig> config;
+    private final Optional<TlsCache> files;
 
     EtcdTls(Optional<TlsConfig> config) {
-        this.config = config;
+        files = config.map(TlsCache::new);
     }
 
     static AuthenticateRequest authentication(Credentials credentials) {
@@ -29,10 +30,10 @@ final class EtcdTls {
 
     /** Returns the TLS context, or empty for plaintext. */
     Optional<SslContext> context() {
-        if (config.isEmpty()) {
+        if (files.isEmpty()) {
             return Optional.empty();
         }
-        TlsMaterial material = TlsMaterial.read(config.get());
+        TlsMaterial material = files.get().get();
         try {
             SslContextBuilder builder = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
                     .trustManager(material.trustManager());

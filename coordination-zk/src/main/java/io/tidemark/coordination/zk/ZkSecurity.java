@@ -4,23 +4,26 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.spi.LibraryClasses;
+import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.spi.TlsMaterial;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.apache.zookeeper.common.X509Util;
 import org.jspecify.annotations.Nullable;
 
-/** A client's credentials, TLS settings and ACLs. Secrets and files are reread for each connection. Immutable. */
+/** A client's credentials, TLS settings and ACLs. Secrets and files are checked for each connection. Thread-safe. */
 final class ZkSecurity {
     private static final String DIGEST = "digest";
 
     private final Optional<Credentials> credentials;
     private final Optional<TlsConfig> tls;
+    private final Optional<TlsCache> tlsFiles;
     private final ZkAcl acl;
 
     ZkSecurity(CoordinationConfig config) {
         this.credentials = config.credentials();
         this.tls = config.tls();
+        this.tlsFiles = tls.map(TlsCache::new);
         this.acl = new ZkAcl(credentials.isPresent());
     }
 
@@ -34,7 +37,7 @@ final class ZkSecurity {
     }
 
     Optional<TlsMaterial> material() {
-        return tls.map(TlsMaterial::read);
+        return tlsFiles.map(TlsCache::get);
     }
 
     /** Returns {@code user:password} for the digest scheme, or null if that scheme is not used. */
