@@ -23,6 +23,11 @@ public interface RecordView {
         return -1;
     }
 
+    /** Returns whether the record was sent in a transaction, whatever the outcome of that transaction. */
+    default boolean isTransactional() {
+        return false;
+    }
+
     /** Returns the record's timestamp in epoch milliseconds. */
     long timestamp();
 

@@ -247,6 +247,12 @@ final class ChunkReader {
             }
             batch.ensureValid();
             source.seen().add(batch.leaderEpoch(), batch.baseOffset(), batch.nextOffset());
+            if (batch.isControl() && !batch.isLost()) {
+                handler.onMarker(source.topic(), source.partition(), batch.baseOffset());
+                if (chunk.isStale()) {
+                    return false;
+                }
+            }
             cursor = batch.isControl() || chunk.isAborted(batch) ? null : decoder.records();
         }
         if (cursor != null && !deliverRecords(chunk, decoder, cursor, handler)) {
@@ -262,7 +268,8 @@ final class ChunkReader {
         final AssignedPartition source = chunk.source();
         final long from = source.position();
         final int epoch = decoder.batch().leaderEpoch();
-        final RecordView record = decoder.view().at(source, cursor, epoch);
+        final RecordView record =
+                decoder.view().at(source, cursor, epoch, decoder.batch().isTransactional());
         while (cursor.next()) {
             if (cursor.offset() >= from) {
                 try {

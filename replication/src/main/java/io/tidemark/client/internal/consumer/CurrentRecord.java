@@ -11,8 +11,10 @@ final class CurrentRecord implements RecordView {
     private AssignedPartition source = new AssignedPartition("", 0);
     private @Nullable RecordCursor cursor;
     private int leaderEpoch;
+    private boolean isTransactional;
 
-    CurrentRecord at(AssignedPartition partition, RecordCursor record, int epoch) {
+    CurrentRecord at(AssignedPartition partition, RecordCursor record, int epoch, boolean transactional) {
+        isTransactional = transactional;
         leaderEpoch = epoch;
         source = partition;
         cursor = record;
@@ -45,6 +47,11 @@ final class CurrentRecord implements RecordView {
     @Override
     public int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    @Override
+    public boolean isTransactional() {
+        return isTransactional;
     }
 
     @Override
