@@ -25,11 +25,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The apply thread: creates the topics, catches up, and then applies records and runs queries until the host ends. */
-final class Applier implements Runnable, Replica.Events {
+final class Applier implements Runnable, RecordHandler, Replica.Events {
     private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final Duration SHORT_POLL = Duration.ofMillis(50);
@@ -44,7 +45,6 @@ final class Applier implements Runnable, Replica.Events {
     private final HostContext context;
     private final Settings settings;
     private final Consumer consumer;
-    private final RecordHandler handler = this::onRecord;
     private final Replica replica;
     private final Checkpoints checkpoints;
     private final Upkeep upkeep;
@@ -230,7 +230,7 @@ final class Applier implements Runnable, Replica.Events {
         wasWoken = false;
         final int count;
         try {
-            count = consumer.poll(waits ? timeout : Duration.ZERO, handler);
+            count = consumer.poll(waits ? timeout : Duration.ZERO, this);
         } finally {
             host.reads.endWait();
         }
@@ -251,14 +251,27 @@ final class Applier implements Runnable, Replica.Events {
                         || System.nanoTime() - readyOffsetNs >= CLOCK_WAIT_NS);
     }
 
-    private void onRecord(RecordView record) {
-        host.checkRunning();
-        final byte[] value = record.value();
+    @Override
+    public void onRecord(RecordView record) {
         timestampMs = record.timestamp();
+        advance(record.offset(), record.value(), record.isTransactional());
+    }
+
+    @Override
+    public void onMarker(String topic, int partition, long offset) {
+        advance(offset, null, true);
+    }
+
+    private void advance(long offset, byte @Nullable [] value, boolean isTransactional) {
+        host.checkRunning();
         try {
-            replica.apply(record.offset(), timestampMs, value);
+            if (isTransactional) {
+                replica.skip(offset, value);
+            } else {
+                replica.apply(offset, timestampMs, value);
+            }
         } catch (Throwable e) {
-            host.failedOffset = record.offset();
+            host.failedOffset = offset;
             host.applyRunner.fail(e);
             throw e;
         }

@@ -1,6 +1,5 @@
 package io.tidemark.statemachine;
 
-import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.statemachine.core.Records;
@@ -10,7 +9,6 @@ import io.tidemark.statemachine.core.StoredSnapshot;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,11 +106,11 @@ final class SnapshotLoader implements AutoCloseable {
 
     private byte[] nextValue() {
         try {
-            final ConsumedRecord record = reader.next();
+            final SnapshotReader.Fetched record = reader.next();
             if (record == null) {
                 throw new TidemarkException(ErrorCode.CORRUPT_BATCH, "a verified chunk cannot be read again", null);
             }
-            return Objects.requireNonNullElse(record.value(), new byte[0]);
+            return record.value();
         } catch (TidemarkException e) {
             readFailure = e;
             throw e;

@@ -1,7 +1,8 @@
 package io.tidemark.statemachine;
 
-import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.RecordView;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
@@ -15,23 +16,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the snapshots topic on one thread, and skips what is lost or corrupt. */
+/** Reads the snapshots topic on one thread, and skips what is lost, corrupt or part of a transaction. */
 final class SnapshotReader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReader.class);
     private static final Duration POLL = Duration.ofMillis(100);
+
+    /** Bounds the fetched chunks to 4 MiB. */
+    private static final int POLL_RECORDS = 32;
 
     private final String name;
     private final Runnable checkRunning;
     private final TopicPartition partition;
     private final Consumer consumer;
-    private final ArrayDeque<ConsumedRecord> fetched = new ArrayDeque<>();
+    private final ArrayDeque<Fetched> fetched = new ArrayDeque<>();
     private long end;
+
+    /** A record of the topic. */
+    record Fetched(long offset, byte[] value) {}
 
     SnapshotReader(HostContext host, Runnable checkRunning) {
         this.name = host.settings.name();
         this.checkRunning = checkRunning;
         this.partition = host.settings.snapshots();
-        this.consumer = host.client.consumer();
+        this.consumer = host.client.consumer(
+                ConsumerConfig.builder().maxPollRecords(POLL_RECORDS).build());
     }
 
     long startOf(TopicPartition either) {
@@ -44,7 +52,7 @@ final class SnapshotReader implements AutoCloseable {
         end = Objects.requireNonNull(consumer.readBarrier(List.of(partition)).get(partition));
         seek(Math.min(end, Math.max(from, startOf(partition))));
         final SnapshotScan scan = new SnapshotScan();
-        for (ConsumedRecord record = next(); record != null; record = next()) {
+        for (Fetched record = next(); record != null; record = next()) {
             scan.accept(record.offset(), record.value());
         }
         return scan;
@@ -57,11 +65,11 @@ final class SnapshotReader implements AutoCloseable {
 
     /** Returns the next readable record, or null at the end of the last scan. */
     @Nullable
-    ConsumedRecord next() {
+    Fetched next() {
         while (fetched.isEmpty() && consumer.position(partition) < end) {
             checkRunning.run();
             try {
-                fetched.addAll(consumer.poll(POLL));
+                consumer.poll(POLL, this::onRecord);
             } catch (RecordsLostException e) {
                 LOG.warn("state machine {} skips lost chunks: {}", name, e.getMessage());
                 consumer.seek(partition, e.toOffset());
@@ -74,6 +82,13 @@ final class SnapshotReader implements AutoCloseable {
             }
         }
         return fetched.poll();
+    }
+
+    private void onRecord(RecordView record) {
+        final byte[] value = record.isTransactional() ? null : record.value();
+        if (value != null) {
+            fetched.add(new Fetched(record.offset(), value));
+        }
     }
 
     @Override

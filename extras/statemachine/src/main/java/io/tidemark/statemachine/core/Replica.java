@@ -54,7 +54,7 @@ public final class Replica {
         /** Asks this host for a snapshot. The supplier calls the machine, and is valid only during this call. */
         void onSnapshotRequest(long id, Supplier<SnapshotTask> capture);
 
-        /** Reports a foreign or malformed record, which every host skips. */
+        /** Reports a marker, or a foreign or malformed record, which every host skips. */
         void onSkipped(long offset);
 
         /** Reports that a host is catching up. See {@link Hold}. */
@@ -120,19 +120,31 @@ public final class Replica {
      * @throws IllegalStateException if the record does not continue this state, or has a newer format
      */
     public void apply(long offset, long timestampMs, byte @Nullable [] record) {
+        final Records.Type type = Records.type(record);
+        if (type == null && Records.version(record) > 1 && isConsistent()) {
+            throw new IllegalStateException("the record has a newer format: version=" + Records.version(record)
+                    + ", supported=" + Records.VERSION + "; upgrade Tidemark on this host");
+        }
+        advance(offset, timestampMs, type, record);
+    }
+
+    /**
+     * Passes a record of a transaction, or with null a marker. No host uses transactions, so every host skips such a
+     * record without knowing its outcome, and an open transaction delays nothing.
+     */
+    public void skip(long offset, byte @Nullable [] record) {
+        advance(offset, 0, null, record);
+    }
+
+    private void advance(long offset, long timestampMs, Records.@Nullable Type type, byte @Nullable [] record) {
         if (offset != nextOffset) {
             throw new IllegalStateException("the log has a gap: expectedOffset=" + nextOffset + ", offset=" + offset
                     + "; the topic must never be compacted");
         }
-        final Records.Type type = Records.type(record);
         lastRecord = record;
         if (restored != null || resumed != null) {
             confirm(type, record);
             return;
-        }
-        if (type == null && Records.version(record) > 1) {
-            throw new IllegalStateException("the record has a newer format: version=" + Records.version(record)
-                    + ", supported=" + Records.VERSION + "; upgrade Tidemark on this host");
         }
         snapshots.count(
                 record == null ? 0 : record.length, type == Records.Type.COMMAND || type == Records.Type.REQUEST);
