@@ -247,6 +247,7 @@ public final class BrokerLink implements ConnectionHandler {
     private void handshakeDone(Connection from, ErrorCode code, long incarnation) {
         if (code != ErrorCode.NONE || incarnation != broker.incarnation()) {
             // Not the registered incarnation. Retry until the registration changes.
+            from.skipAddress();
             drop(from);
             return;
         }
