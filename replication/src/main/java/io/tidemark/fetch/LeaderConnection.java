@@ -342,6 +342,7 @@ final class LeaderConnection implements ConnectionHandler {
                                 "address=" + from.remoteAddress() + ", code=" + code + ", brokerId=" + reply.brokerId()
                                         + ", message=" + reply.message());
             }
+            from.skipAddress();
             close();
             return;
         }

@@ -93,6 +93,16 @@ public interface Connection {
         return false;
     }
 
+    /**
+     * Makes the next connection to the same name start with another address, because the reply from this one was of no
+     * use. May be called after the close.
+     *
+     * @return how many connections it takes to hear from every address; 1 if there is no other address to try
+     */
+    default int skipAddress() {
+        return 1;
+    }
+
     /** Writes the buffered frames to the socket. */
     void flush();
 

@@ -112,6 +112,7 @@ final class OutboundLogin implements ConnectionHandler {
     private void fail(Connection connection, TransportException cause) {
         state = State.CLOSED;
         failure = cause;
+        connection.skipAddress();
         connection.close();
     }
 

@@ -6,12 +6,16 @@ import io.tidemark.text.LogText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.ExecutionException;
@@ -30,6 +34,10 @@ public final class PortProbe {
     public static final Duration DELAY = Duration.ofSeconds(2);
 
     private static final int TIMEOUT_MS = 500;
+
+    /** Each silent address of a name takes time from the caller's wait. */
+    private static final int ADDRESSES_MAX = 3;
+
     private static final int REPLY_BYTES_MAX = 1024;
     private static final Pattern ADDRESS = Pattern.compile("\\[?(.+?)]?:(\\d{1,5})");
     private static final Pattern COORDINATION = Pattern.compile("(?i)(zk|etcd)://([^/?@]+)([/?].*)?");
@@ -100,9 +108,7 @@ public final class PortProbe {
     private static Optional<String> wrongPorts(List<String> addresses, Service expected) {
         final StringJoiner found = new StringJoiner(", ", "wrong port: ", "");
         for (String address : addresses) {
-            // A proxy in front of etcd may reply with any HTTP status.
-            final Optional<Service> service = identify(address, expected)
-                    .filter(other -> other != expected && !(expected == Service.ETCD && other == Service.HTTP));
+            final Optional<Service> service = otherService(address, expected);
             if (service.isEmpty()) {
                 return Optional.empty();
             }
@@ -111,17 +117,46 @@ public final class PortProbe {
         return Optional.of(found.toString());
     }
 
-    private static Optional<Service> identify(String address, Service expected) {
+    /** Returns what listens at HOST:PORT, if no address of the host has the expected service. */
+    private static Optional<Service> otherService(String address, Service expected) {
         final Matcher parts = ADDRESS.matcher(address);
         if (!parts.matches()) {
             return Optional.empty();
         }
+        try {
+            final int port = Integer.parseInt(parts.group(2));
+            final Map<Class<?>, Boolean> isIdentifiedByFamily = new HashMap<>();
+            Optional<Service> first = Optional.empty();
+            final InetAddress[] hosts = InetAddress.getAllByName(parts.group(1));
+            if (hosts.length > ADDRESSES_MAX) {
+                return Optional.empty();
+            }
+            for (InetAddress host : hosts) {
+                final Optional<Service> found = identify(new InetSocketAddress(host, port), expected);
+                if (found.isPresent() && mayBe(found.get(), expected)) {
+                    return Optional.empty();
+                }
+                isIdentifiedByFamily.merge(host.getClass(), found.isPresent(), Boolean::logicalAnd);
+                first = first.or(() -> found);
+            }
+            // A server often listens on only one of the IPv4 and IPv6 addresses of its host.
+            return isIdentifiedByFamily.containsValue(true) ? first : Optional.empty();
+        } catch (UnknownHostException | IllegalArgumentException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    /** A proxy in front of etcd may reply with any HTTP status. */
+    private static boolean mayBe(Service found, Service expected) {
+        return found == expected || (expected == Service.ETCD && found == Service.HTTP);
+    }
+
+    private static Optional<Service> identify(InetSocketAddress target, Service expected) {
         // The expected service gets a request that it understands first.
         final List<String> requests = expected == Service.ZOOKEEPER
                 ? List.of(ZOOKEEPER_REQUEST, HTTP_REQUEST, KAFKA_REQUEST)
                 : List.of(HTTP_REQUEST, ZOOKEEPER_REQUEST, KAFKA_REQUEST);
         try {
-            final var target = new InetSocketAddress(parts.group(1), Integer.parseInt(parts.group(2)));
             for (String request : requests) {
                 final String reply = ask(target, request);
                 for (Service service : Service.values()) {
@@ -131,7 +166,7 @@ public final class PortProbe {
                 }
             }
             return Optional.empty();
-        } catch (IOException | IllegalArgumentException unreachable) {
+        } catch (IOException unreachable) {
             return Optional.empty();
         }
     }

@@ -140,6 +140,7 @@ final class Neighbours {
             isHandshakeDone = reply.brokerId() == broker.broker() && reply.incarnation() == broker.incarnation();
             if (!isHandshakeDone) {
                 // Not the registered incarnation. Retry until the registration changes.
+                from.skipAddress();
                 end();
             }
         }

@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * A connection to one lane of a broker, with its requests in flight. Client thread only.
  *
  * <p>It connects on demand (IDLE to CONNECTING) and becomes READY after a successful HelloReply from the right cluster.
- * A close, rejection or malformed reply fails all requests and returns it to IDLE, where it backs off.
+ * A close, rejection or malformed reply fails all requests and returns it to IDLE, where it backs off. After a
+ * rejection, the next attempt starts with another address of the host name.
  */
 public final class BrokerConnection implements ConnectionHandler {
     /** A reply that is this late makes the client check whether another broker has taken over. */
@@ -67,11 +68,18 @@ public final class BrokerConnection implements ConnectionHandler {
     private long nowNs;
     private long retryAtNs;
     private int lateReads;
+
+    /** Rejected handshakes and logins since the last success or the last failed authentication. */
+    private int rejections;
+
+    private int failedAuthentications;
+    private @Nullable MetadataSnapshot routeCheckedIn;
     private int peerId = -1;
     private long peerIncarnation;
     private int peerVersion;
     private int batchBytesMax;
     private boolean isEmbedded;
+    private boolean hasOtherAddress;
     private boolean paused;
     private boolean dirty;
     private boolean silent;
@@ -124,15 +132,22 @@ public final class BrokerConnection implements ConnectionHandler {
         return state == State.READY;
     }
 
-    /** Returns whether an attempt to connect has more than half of its time left. */
+    /** Returns whether an attempt to connect has more than half of its time left, or another address is next. */
     boolean mayBeReadySoon(long now) {
-        return state == State.CONNECTING && Deadlines.left(now, retryAtNs) > connectTimeoutNs / 2;
+        return state == State.CONNECTING
+                ? Deadlines.left(now, retryAtNs) > connectTimeoutNs / 2
+                : hasOtherAddress && !Deadlines.passed(now, Deadlines.after(retryAtNs, OVERDUE_NS));
     }
 
     /** Returns the failure during the backoff that follows a failed authentication, and null at other times. */
     @Nullable
     AuthenticationException authenticationFailure(long now) {
         return Deadlines.passed(now, retryAtNs) ? null : authenticationFailure;
+    }
+
+    /** Returns whether the authentication has failed again after its backoff. */
+    boolean hasFailedAuthenticationAgain() {
+        return failedAuthentications > 1;
     }
 
     /** Whether the last attempt to connect, or the last connection, failed. */
@@ -242,12 +257,12 @@ public final class BrokerConnection implements ConnectionHandler {
             failRequests();
         }
         if (state == State.CONNECTING && Deadlines.passed(now, retryAtNs)) {
-            drop("handshake timed out");
+            reject("handshake timed out");
             return;
         }
         for (Waiting request : waiting.values()) {
             if (Deadlines.passed(now, request.deadlineNs)) {
-                drop("no reply in time");
+                reject("no reply in time");
                 return;
             }
         }
@@ -306,10 +321,46 @@ public final class BrokerConnection implements ConnectionHandler {
         }
     }
 
-    private void failAuthentication(String reason) {
-        pauseNs = PAUSE_MAX_NS;
+    /**
+     * Drops a connection that has reached another broker than the one that advertises its address. That happens if the
+     * name still has an old address, which the other broker has now. Nothing else would close the connection.
+     */
+    void dropIfMisrouted(MetadataSnapshot view) {
+        if (state != State.READY || view == routeCheckedIn) {
+            return;
+        }
+        routeCheckedIn = view;
+        // Metadata that lacks the peer's incarnation is too old to tell, and this connection may be needed to renew it.
+        if (view.addresses().contains(address)
+                && view.isElsewhere(peerId, address)
+                && view.cluster().brokers().stream()
+                        .anyMatch(broker -> broker.id() == peerId && broker.incarnation() == peerIncarnation)) {
+            reject("the address leads to another broker: brokerId=" + peerId + "; check DNS and advertised.host");
+            // Each handshake succeeds, and so resets the usual backoff.
+            retryAtNs = Deadlines.after(nowNs, OVERDUE_NS);
+        }
+    }
+
+    /** Drops a connection whose peer is of no use. */
+    private void reject(String reason) {
+        final int addresses = connection == null ? 1 : connection.skipAddress();
         drop(reason);
-        authenticationFailure = new AuthenticationException(reason);
+        rejections = Math.min(addresses, rejections + 1);
+        hasOtherAddress = rejections < addresses;
+        if (hasOtherAddress) {
+            retryAtNs = Deadlines.after(nowNs, PAUSE_MIN_NS);
+        }
+    }
+
+    /** The failure counts only once every address of the name has had its turn. */
+    private void failAuthentication(String reason) {
+        reject(reason);
+        if (!hasOtherAddress) {
+            rejections = 0;
+            failedAuthentications = Math.min(2, failedAuthentications + 1);
+            retryAtNs = Deadlines.after(nowNs, PAUSE_MAX_NS);
+            authenticationFailure = new AuthenticationException(reason);
+        }
     }
 
     private void lost(String reason) {
@@ -319,6 +370,7 @@ public final class BrokerConnection implements ConnectionHandler {
         dirty = false;
         lastFailure = reason;
         paused = true;
+        hasOtherAddress = false;
         retryAtNs = Deadlines.after(nowNs, pauseNs);
         pauseNs = Math.min(PAUSE_MAX_NS, 2 * pauseNs);
         failRequests();
@@ -412,11 +464,11 @@ public final class BrokerConnection implements ConnectionHandler {
         // The broker's own check is not enough: a fenced broker accepts every client.
         final String rejection = cluster.check(address, reply.clusterId());
         if (code != ErrorCode.NONE && (code != ErrorCode.WRONG_CLUSTER || rejection == null)) {
-            drop(code + " (" + code.text() + "): " + reply.message());
+            reject(code + " (" + code.text() + "): " + reply.message());
             return;
         }
         if (rejection != null) {
-            drop(rejection);
+            reject(rejection);
             return;
         }
         cluster.onPrincipal(reply.message());
@@ -429,6 +481,9 @@ public final class BrokerConnection implements ConnectionHandler {
         batchLimit.report(reply.brokerId(), hasLimit ? batchBytesMax : 0);
         state = State.READY;
         paused = false;
+        rejections = 0;
+        failedAuthentications = 0;
+        routeCheckedIn = null;
         pauseNs = PAUSE_MIN_NS;
     }
 
@@ -445,7 +500,6 @@ public final class BrokerConnection implements ConnectionHandler {
     @Override
     public void onClosed(Connection closed, @Nullable Throwable cause) {
         if (closed == connection && cause instanceof AuthenticationFailure) {
-            connection = null;
             failAuthentication(String.valueOf(cause.getMessage()));
         } else if (closed == connection) {
             if (cause instanceof WireFormatException && !lastFailure.equals(cause.getMessage())) {

@@ -105,11 +105,15 @@ public final class BrokerConnections {
 
     /**
      * Returns the authentication failure that blocks a request, or null. A request without a target can go to any
-     * broker, so it is blocked only if no other broker accepts the client.
+     * broker, so it is blocked only if no other broker accepts the client. If another broker does, a target has a
+     * second attempt, because the metadata that chose it may be old.
      */
     public @Nullable AuthenticationException authenticationFailure(@Nullable BrokerConnection target, long nowNs) {
         if (target != null) {
-            return target.authenticationFailure(nowNs);
+            final AuthenticationException failure = target.authenticationFailure(nowNs);
+            return failure == null || target.hasFailedAuthenticationAgain() || !isOtherBrokerReady(target)
+                    ? failure
+                    : null;
         }
         AuthenticationException failure = null;
         boolean undecided = false;
@@ -123,6 +127,11 @@ public final class BrokerConnections {
             }
         }
         return undecided ? null : failure;
+    }
+
+    private boolean isOtherBrokerReady(BrokerConnection target) {
+        return connections.values().stream()
+                .anyMatch(other -> other.isReady() && !other.address().equals(target.address()));
     }
 
     /** If the bootstrap list mixes clusters, its order should select the cluster, not a race of handshakes. */
@@ -157,6 +166,7 @@ public final class BrokerConnections {
     boolean checkOverdue(MetadataSnapshot view, long nowNs) {
         boolean overdue = false;
         for (BrokerConnection connection : connections.values()) {
+            connection.dropIfMisrouted(view);
             if (connection.checkOverdue(nowNs)) {
                 overdue = true;
                 connection.dropIfReplaced(view);

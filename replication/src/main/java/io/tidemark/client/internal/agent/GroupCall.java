@@ -99,7 +99,14 @@ public final class GroupCall extends Call<GroupReply> {
             route.moveTo(reply.coordinator());
         }
         if (reply.code().retriable()) {
-            retry(reply.code(), reply.code() + ": " + reply.message());
+            final BrokerConnection coordinator = route.connection();
+            // A redirect to a coordinator that rejects the client would otherwise hide that cause.
+            retry(
+                    reply.code(),
+                    reply.code() + ": " + reply.message()
+                            + (coordinator != null && coordinator.hasFailed()
+                                    ? "; coordinator " + coordinator.address() + ": " + coordinator.lastFailure()
+                                    : ""));
         } else if (reply.offsets().stream()
                 .anyMatch(at -> at.offset() == GroupOffset.UNSTABLE && mustBeStable.test(at))) {
             retry(ErrorCode.CONCURRENT_TRANSACTIONS, "an open transaction may change the offsets");
