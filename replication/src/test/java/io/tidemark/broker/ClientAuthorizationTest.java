@@ -26,12 +26,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -157,6 +159,59 @@ class ClientAuthorizationTest {
         Consumer internal = alice.consumer();
         internal.assign("__groups", 0);
         assertDenied("READ, topic=__groups", () -> internal.poll(WAIT));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldReadTheOtherTopicsOfASubscriptionWhileOneIsDenied() throws IOException {
+        start("alice read topic orders", "alice read group mine");
+        send(trusted.producer(), "orders").join();
+        send(trusted.producer(), "secret").join();
+        Consumer consumer =
+                alice.consumer(ConsumerConfig.builder().groupId("mine").build());
+        consumer.subscribe(List.of("orders", "secret"));
+        List<String> seen = new ArrayList<>();
+        pollUntil(consumer, seen, "orders", "not authorized: principal=alice, right=READ, topic=secret");
+        consumer.commit();
+        reload("alice read topic *", "alice read group mine");
+        pollUntil(consumer, seen, "secret");
+        assertEquals(1, Collections.frequency(seen, "orders"));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldNotLetALeaderKeepATopicThatItCannotSeeFromOtherMembers() throws IOException {
+        start("alice read topic orders", "alice read group mine");
+        send(trusted.producer(), "orders").join();
+        send(trusted.producer(), "secret").join();
+        ConsumerConfig config = ConsumerConfig.builder().groupId("mine").build();
+        Consumer leader = alice.consumer(config);
+        leader.subscribe(List.of("orders", "secret"));
+        List<String> seen = new ArrayList<>();
+        pollUntil(leader, seen, "orders");
+        Consumer other = trusted.consumer(config);
+        other.subscribe(List.of("orders", "secret"));
+        Cluster.await("the other member reads the topic", () -> {
+            poll(leader, seen);
+            poll(other, seen);
+            return seen.contains("secret");
+        });
+    }
+
+    private static void pollUntil(Consumer consumer, List<String> seen, String... expected) {
+        Cluster.await(String.join(" and ", expected), () -> {
+            poll(consumer, seen);
+            return seen.containsAll(List.of(expected));
+        });
+    }
+
+    /** Adds the topic of each record, or the message of a denial. */
+    private static void poll(Consumer consumer, List<String> seen) {
+        try {
+            consumer.poll(Duration.ofMillis(20)).forEach(record -> seen.add(record.topic()));
+        } catch (AuthorizationException denial) {
+            seen.add(denial.getMessage());
+        }
     }
 
     @Test

@@ -164,6 +164,9 @@ final class ConsumerGroup {
             listener.onPartitionsAssigned(names);
             return;
         }
+        if (event instanceof GroupMember.Denied denied) {
+            throw denied.failure();
+        }
         mustJoin = true;
         if (event instanceof GroupMember.Lost lost) {
             release(true);

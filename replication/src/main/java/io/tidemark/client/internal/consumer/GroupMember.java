@@ -16,6 +16,7 @@ import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -52,6 +53,9 @@ final class GroupMember {
     /** The consumer is no longer a member. */
     record Lost(int join, @Nullable TidemarkException failure) implements Event {}
 
+    /** The member reads its other topics, but has no right on one. */
+    record Denied(int join, AuthorizationException failure) implements Event {}
+
     private enum State {
         OUTSIDE,
         /** Waits for earlier commits and for fresh metadata. */
@@ -79,17 +83,23 @@ final class GroupMember {
     private State state = State.OUTSIDE;
     private int join;
     private Set<String> topics = Set.of();
+
+    /** The topics in the subscription that the member has sent: all but the denied ones. */
+    private Set<String> readable = Set.of();
+
     private String memberId = "";
     private int generation = -1;
     private int forcedRebalances;
     private boolean mustCheckCoverage;
     private boolean isInStep;
+    private boolean hasReportedDenial;
     private List<GroupReply.Member> members = List.of();
     private @Nullable GroupCall call;
     private long nowNs;
     private long heartbeatAtNs;
     private long joinAtNs;
     private long warnAtNs;
+    private long reportDenialAtNs;
 
     GroupMember(
             ConsumerConfig config,
@@ -128,6 +138,7 @@ final class GroupMember {
 
     void join(int number, Set<String> subscribed) {
         join = number;
+        hasReportedDenial &= subscribed.equals(topics);
         topics = subscribed;
         warnAtNs = Deadlines.after(nowNs, WARN_NS);
         prepare();
@@ -190,7 +201,10 @@ final class GroupMember {
             onReply(reply);
         }
         if (state == State.PREPARING && watched.isFresh() && requests.isIdle() && Deadlines.passed(now, joinAtNs)) {
-            if (starts.prepare(topics)) {
+            readable = watched.setAsideDenied();
+            if (readable.isEmpty()) {
+                leaveForDenial(topics);
+            } else if (starts.prepare(readable)) {
                 sendJoin();
             }
         } else if (state == State.ASSIGNING && watched.isFresh()) {
@@ -211,15 +225,20 @@ final class GroupMember {
         }
     }
 
-    private void sendJoin() {
-        final AuthorizationException denial = watched.denial();
+    /** Returns whether one of these topics is denied, in which case the member has left. */
+    private boolean leaveForDenial(Collection<String> names) {
+        final AuthorizationException denial = watched.denial(names);
         if (denial != null) {
             leave();
             fail(denial);
-            return;
         }
+        return denial != null;
+    }
+
+    private void sendJoin() {
         // With a hash of the metadata in the subscription, any member that sees new partitions causes a rebalance.
-        final byte[] subscription = ConsumerProtocol.encodeSubscription(topics, watched.remember() + forcedRebalances);
+        final byte[] subscription =
+                ConsumerProtocol.encodeSubscription(readable, watched.remember() + forcedRebalances);
         state = State.JOINING;
         call = requests.start(
                 new GroupRequest.Join(
@@ -259,6 +278,7 @@ final class GroupMember {
             return;
         }
         starts.markMissingTopics(nowNs);
+        reportDenial();
         if (watched.hasChanged(nowNs)) {
             revoke();
         }
@@ -267,6 +287,18 @@ final class GroupMember {
             call = requests.start(new GroupRequest.Heartbeat(requests.group(), membership()), 0);
         } else if (call == null && mustCheckCoverage) {
             call = requests.start(new GroupRequest.Describe(requests.group()), 0);
+        }
+    }
+
+    /** Makes a poll throw now and then. The pause starts after that poll, so that the next one delivers records. */
+    private void reportDenial() {
+        if (!events.isEmpty() && hasReportedDenial) {
+            reportDenialAtNs = Deadlines.after(nowNs, WARN_NS);
+        } else if (readable.size() < topics.size()
+                && (!hasReportedDenial || Deadlines.passed(nowNs, reportDenialAtNs))) {
+            publish(new Denied(join, Objects.requireNonNull(watched.denial(topics))));
+            hasReportedDenial = true;
+            reportDenialAtNs = Deadlines.after(nowNs, WARN_NS);
         }
     }
 
@@ -341,7 +373,7 @@ final class GroupMember {
         } catch (IllegalArgumentException e) {
             return false;
         }
-        return topics.stream()
+        return readable.stream()
                 .allMatch(topic -> IntStream.range(0, watched.partitionCount(topic))
                         .allMatch(number -> assigned.contains(new TopicPartition(topic, number))));
     }
@@ -353,8 +385,13 @@ final class GroupMember {
         generation = reply.group().generation();
         if (memberId.equals(reply.group().leaderId())) {
             members = reply.members();
-            final Set<String> all = new TreeSet<>(topics);
+            final Set<String> all = new TreeSet<>();
             members.forEach(member -> all.addAll(ConsumerProtocol.decodeSubscription(member.subscription())));
+            // This leader cannot assign a topic that another member may read, so another member must lead.
+            if (leaveForDenial(all)) {
+                return;
+            }
+            all.addAll(topics);
             watched.refresh(all);
             state = State.ASSIGNING;
         } else {
@@ -370,7 +407,7 @@ final class GroupMember {
             fail(GroupReply.of(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, String.valueOf(e.getMessage())));
             return;
         }
-        if (partitions.stream().allMatch(name -> topics.contains(name.topic()))) {
+        if (partitions.stream().allMatch(name -> readable.contains(name.topic()))) {
             state = State.STABLE;
             heartbeatAtNs = Deadlines.after(nowNs, heartbeatNs);
             starts.onAssigned(membership(), partitions, nowNs);

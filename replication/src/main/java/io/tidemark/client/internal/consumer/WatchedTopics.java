@@ -8,14 +8,17 @@ import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Detects that a topic of a group was created, enlarged or deleted. Client thread only. */
+/** Detects that a topic of a group was created, enlarged, deleted or is no longer denied. Client thread only. */
 final class WatchedTopics {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedTopics.class);
     private static final long WARN_NS = 10_000_000_000L;
@@ -23,6 +26,7 @@ final class WatchedTopics {
     private final Metadata metadata;
     private final String group;
     private Set<String> topics = Set.of();
+    private Set<String> denied = Set.of();
     private Map<String, String> remembered = Map.of();
     private @Nullable MetadataSnapshot checked;
     private long mark;
@@ -51,11 +55,17 @@ final class WatchedTopics {
         return metadata.refreshesSince(mark) > 0;
     }
 
-    /** Returns the failure for a topic on which the client has no right, or null. */
+    /** Sets aside the topics on which the client has no right, until the next call. Returns the other topics. */
+    Set<String> setAsideDenied() {
+        denied = topics.stream().filter(metadata::isDenied).collect(Collectors.toSet());
+        return topics.stream().filter(topic -> !denied.contains(topic)).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the failure for one of these topics that is set aside, or null. */
     @Nullable
-    AuthorizationException denial() {
-        return topics.stream()
-                .filter(metadata::isDenied)
+    AuthorizationException denial(Collection<String> names) {
+        return names.stream()
+                .filter(denied::contains)
                 .findFirst()
                 .map(topic -> metadata.denial(Right.READ, ResourceType.TOPIC, topic))
                 .orElse(null);
@@ -73,7 +83,7 @@ final class WatchedTopics {
 
     /** Also keeps the metadata fresh, and warns about missing topics. */
     boolean hasChanged(long nowNs) {
-        if (remembered.size() == topics.size()) {
+        if (topics.size() == remembered.size() + denied.size()) {
             metadata.markInUse();
         } else {
             metadata.poll();
@@ -85,7 +95,7 @@ final class WatchedTopics {
         checked = metadata.view();
         // A failed lookup by another user of the client removes a topic from the refreshes.
         topics.forEach(metadata::add);
-        return !remembered.equals(idsAndCounts());
+        return !remembered.equals(idsAndCounts()) || !denied.stream().allMatch(metadata::isDenied);
     }
 
     private void warnOfMissing(long nowNs) {
@@ -95,7 +105,7 @@ final class WatchedTopics {
                     "subscribed topics do not exist: group={}, topics={}; they are read once they are created",
                     LogText.escape(group),
                     topics.stream()
-                            .filter(topic -> !remembered.containsKey(topic))
+                            .filter(topic -> !remembered.containsKey(topic) && !denied.contains(topic))
                             .map(LogText::escape)
                             .toList());
         }
@@ -105,7 +115,7 @@ final class WatchedTopics {
         final Map<String, String> existing = new HashMap<>();
         for (String name : topics) {
             final TopicDescription topic = metadata.view().topic(name);
-            if (topic != null && !metadata.isGone(name)) {
+            if (topic != null && !metadata.isGone(name) && !denied.contains(name)) {
                 existing.put(name, topic.topicId() + "/" + topic.partitions().size());
             }
         }
