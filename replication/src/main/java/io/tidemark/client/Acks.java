@@ -9,8 +9,8 @@ public enum Acks {
      */
     NONE(0),
     /**
-     * Completes once the leader has appended the record. The record is lost, without an error, if the leader fails or
-     * its leadership moves before the next leader has fetched it.
+     * Completes once the leader has appended the record. The record is lost, without an error, if the leader fails
+     * before the next leader has fetched it. A planned leader change waits until the next leader has the record.
      */
     LEADER(1),
     /** Completes once every in-sync replica has the record and the topic's min ISR is met. The default. */

@@ -21,6 +21,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Watch;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Successors;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.transport.Transport;
 import java.util.List;
@@ -54,6 +55,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     private final FailedReplicas failedReplicas;
     private final RollbackDetector rollbacks;
     private final IsrProposals proposals;
+    private final HandoverRequests handovers;
     private final ControllerDriver controller;
     private final FailureDetector detector;
     private final SilenceDetector silence;
@@ -98,6 +100,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         roles.onChange(rollbacks::changed);
         proposals =
                 new IsrProposals(coordination, calls, view, context.random(), new IsrListener(this, lanes, metadata));
+        handovers = new HandoverRequests(view, roles, lanes, nowNs);
 
         controller = new ControllerDriver(
                 brokerId,
@@ -172,6 +175,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
             count += laneWatchdog.tick(session, nowNs);
             count += moves.tick(nowNs);
             count += proposals.tick(nowNs);
+            handovers.tick(nowNs);
             count += controller.tick(nowNs);
             count += detector.tick(nowNs);
             silence.tick(nowNs);
@@ -274,6 +278,11 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         moves.abort("is shutting down");
         proposals.registration(null);
         controller.stopCampaigning();
+    }
+
+    @Override
+    public Successors prepareHandover(PartitionId id, PartitionState led) {
+        return handovers.prepare(id, led, nowNs);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tidemark.conductor;
 
+import io.tidemark.conductor.cluster.HandoverWire;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
@@ -15,8 +16,10 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.partition.Successors;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
@@ -102,6 +105,11 @@ final class ControlRequests {
 
         /** Returns the end of a local log; empty if it is not open or has failed. */
         Optional<LogEnd> logEnd(PartitionId id);
+
+        /** Makes this broker, as the leader of the state, prepare a handover. Returns who can replace it so far. */
+        default Successors prepareHandover(PartitionId id, PartitionState state) {
+            return Successors.all(state);
+        }
     }
 
     private final int brokerId;
@@ -278,13 +286,14 @@ final class ControlRequests {
         long epoch = request.controllerEpoch();
         ErrorCode code = ErrorCode.NONE;
         List<PartitionId> asked = new ArrayList<>();
+        Map<PartitionId, PartitionState> handovers = new LinkedHashMap<>();
         if (epoch < host.controllerEpoch()) {
             code = ErrorCode.STALE_CONTROLLER_EPOCH;
         } else {
             int controller = request.controllerBroker();
             boolean isAll = request.full() == 1;
             try {
-                List<StoredPartition> states = decode(request, asked);
+                List<StoredPartition> states = decode(request, asked, handovers);
                 List<UUID> deleted = deleted(request);
                 isChangingState = true;
                 host.statesFromController(controller, epoch, states, deleted, isAll);
@@ -293,25 +302,27 @@ final class ControlRequests {
             }
         }
         // Logs that are not open yet are omitted; the controller retries.
-        Map<PartitionId, LogEnd> ends = new LinkedHashMap<>();
-        asked.forEach(id -> host.logEnd(id).ifPresent(end -> ends.put(id, end)));
+        Map<PartitionId, List<LogEnd>> ends = new LinkedHashMap<>();
+        asked.forEach(id -> host.logEnd(id).ifPresent(end -> ends.put(id, List.of(end))));
+        handovers.forEach((id, state) -> ends.put(id, HandoverWire.encode(host.prepareHandover(id, state))));
         UpdateStatesReplyEncoder.LogEndsEncoder group = writer.updateStatesReply()
                 .correlationId(correlationId)
                 .code(code.code())
                 .controllerEpoch(host.controllerEpoch())
-                .logEndsCount(ends.size());
-        ends.forEach((id, end) -> group.next()
+                .logEndsCount(ends.values().stream().mapToInt(List::size).sum());
+        ends.forEach((id, entries) -> entries.forEach(end -> group.next()
                 .topicIdHigh(id.topicId().getMostSignificantBits())
                 .topicIdLow(id.topicId().getLeastSignificantBits())
                 .partition(id.partition())
                 .lastEpoch(end.lastEpoch())
                 .endOffset(end.offset())
-                .highWatermark(end.highWatermark()));
+                .highWatermark(end.highWatermark())));
         host.reply(connectionId, writer.copy());
     }
 
-    /** Decodes the partition states, and adds the partitions whose log end is requested to {@code asked}. */
-    private static List<StoredPartition> decode(UpdateStatesRequestDecoder request, List<PartitionId> asked) {
+    /** Decodes the partition states, and collects the partitions whose log end or successors are requested. */
+    private static List<StoredPartition> decode(
+            UpdateStatesRequestDecoder request, List<PartitionId> asked, Map<PartitionId, PartitionState> handovers) {
         List<StoredPartition> states = new ArrayList<>();
         for (UpdateStatesRequestDecoder.StatesDecoder state : request.states()) {
             UUID topicId = new UUID(state.topicIdHigh(), state.topicIdLow());
@@ -333,12 +344,12 @@ final class ControlRequests {
             if (!topic.topicId().equals(topicId) || !TopicPartition.isValidTopic(topic.name())) {
                 throw new WireFormatException("invalid topic name or id: message=UpdateStatesRequest, partition=" + id);
             }
+            PartitionState decoded = MetadataJson.decodePartition(where, stateJson);
+            if (state.asksLogEnd() == HandoverWire.ASKS_SUCCESSORS) {
+                handovers.put(id, decoded);
+            }
             states.add(new StoredPartition(
-                    topic,
-                    id,
-                    MetadataJson.decodePartition(where, stateJson),
-                    version,
-                    MetadataJson.decodeOfflineReason(where, stateJson)));
+                    topic, id, decoded, version, MetadataJson.decodeOfflineReason(where, stateJson)));
         }
         return states;
     }

@@ -8,6 +8,8 @@ import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Successors;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -50,6 +52,11 @@ record ControllerListener(
     @Override
     public Optional<LogEnd> logEnd(PartitionId id) {
         return roles.logEnd(id);
+    }
+
+    @Override
+    public Successors prepareHandover(PartitionId id, PartitionState state) {
+        return plane.prepareHandover(id, state);
     }
 
     @Override

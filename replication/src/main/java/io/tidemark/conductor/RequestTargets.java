@@ -8,7 +8,9 @@ import io.tidemark.controller.ControllerRequest;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.LogEnd;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.Successors;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminReply;
 import java.util.List;
@@ -98,6 +100,11 @@ record RequestTargets(
     @Override
     public Optional<LogEnd> logEnd(PartitionId id) {
         return roles.logEnd(id);
+    }
+
+    @Override
+    public Successors prepareHandover(PartitionId id, PartitionState asked) {
+        return plane.prepareHandover(id, asked);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.partition.Successors;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,7 +30,8 @@ import java.util.random.RandomGenerator;
  *
  * <p>A broker failure costs one conditional write per partition that it led. The writes run concurrently, and a
  * conflict on one does not delay the others. A leader that is confirmed dead is replaced from the stored ISR without
- * waiting for its registration to expire. Failed followers are removed by their leaders.
+ * waiting for its registration to expire. Failed followers are removed by their leaders. A live leader is replaced only
+ * after a {@linkplain PlannedHandovers handover}.
  *
  * <p>Owned by the conductor agent; not thread-safe.
  *
@@ -47,6 +49,7 @@ public final class ControllerCore {
     private final GrowthTargets growthTargets;
     private final ReplicaGrowth growth;
     private final PreferredLeaderBalance balance;
+    private final PlannedHandovers handovers;
     private final UncleanElections unclean;
     private Map<Integer, BrokerRegistration> brokers = Map.of();
     private boolean resigned;
@@ -66,6 +69,7 @@ public final class ControllerCore {
         this.growthTargets = new GrowthTargets(out);
         this.growth = new ReplicaGrowth(topics, drained, growthTargets);
         this.partitionRequests = new PartitionRequestHandler(out, growth);
+        this.handovers = new PlannedHandovers(out, partitionRequests);
     }
 
     /** Publishes and evaluates every partition. The image must have been read after the election was won. */
@@ -225,7 +229,22 @@ public final class ControllerCore {
         if (growthTargets.tick(nowNs)) {
             partitions.values().forEach(this::decide);
         }
-        return checkUncleanElections(nowNs) + decideEach(growth.tick(nowNs)) + balance(nowNs);
+        return checkUncleanElections(nowNs)
+                + decideEach(growth.tick(nowNs))
+                + balance(nowNs)
+                + decideEach(handovers.due(nowNs));
+    }
+
+    /** Returns whether {@link #tick} should be called every few milliseconds. */
+    public boolean isBusy() {
+        return handovers.isBusy();
+    }
+
+    /** Completes {@link ControllerDecisions#askSuccessors}. */
+    public void onSuccessors(PartitionId id, Successors successors) {
+        if (!resigned && handovers.onSuccessors(id, successors)) {
+            decideEach(List.of(id));
+        }
     }
 
     private int checkUncleanElections(long nowNs) {
@@ -265,10 +284,11 @@ public final class ControllerCore {
             }
         });
         Map<PartitionId, PartitionState> moves = balance.plan(states, dead.without(brokers));
-        moves.forEach((id, next) -> {
+        moves.keySet().forEach(id -> {
             Slot slot = partitions.get(id);
             if (slot != null) {
-                write(slot, next);
+                handovers.balance(id, slot.known.state());
+                decide(slot);
             }
         });
         return moves.size();
@@ -317,6 +337,7 @@ public final class ControllerCore {
                 partitionRequests.forget(id);
                 growth.forget(id);
                 unclean.remove(id);
+                handovers.forget(id);
             }
         }
     }
@@ -386,9 +407,11 @@ public final class ControllerCore {
                 .or(() -> withoutCleanCandidate(slot.id, known))
                 .or(() -> afterRequest(slot.id, known))
                 .or(() -> growth.next(slot.id, known, () -> dead.without(brokers)))
+                .or(() -> handovers.preferred(slot.id, known, () -> dead.without(brokers)))
                 .orElse(null);
-        if (next != null) {
-            write(slot, next);
+        PartitionState admitted = handovers.admit(slot.id, known, next, () -> dead.without(brokers));
+        if (admitted != null) {
+            write(slot, admitted);
         }
     }
 

@@ -5,6 +5,8 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.partition.Successors;
+import java.util.Optional;
 
 /** Receives the output of a {@link ControllerCore}, synchronously on its thread. */
 public interface ControllerDecisions {
@@ -43,6 +45,15 @@ public interface ControllerDecisions {
 
     /** Requests a replica's log end for {@link ControllerCore#onLogEnd}. The core retries if no reply arrives. */
     void askLogEnd(PartitionId id, Replica replica);
+
+    /**
+     * Asks the leader of the state to prepare a handover (R14a). The core repeats the request for as long as it waits.
+     *
+     * @return the reply if it is known at once; otherwise it goes to {@link ControllerCore#onSuccessors}
+     */
+    default Optional<Successors> askSuccessors(PartitionId id, PartitionState state) {
+        return Optional.of(Successors.all(state));
+    }
 
     /** Reports that the replicas that were added to a broker make no progress, and how long it gets no others. */
     void growthStalled(int broker, int partitions, long pauseNs);

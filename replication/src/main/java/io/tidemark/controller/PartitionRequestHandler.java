@@ -171,6 +171,19 @@ final class PartitionRequestHandler {
         }
     }
 
+    /** Fails the pending change, if any, because the leader that it would elect has not caught up. */
+    void rejectHandover(PartitionId id, int successor) {
+        PendingChange change = pending.get(id);
+        if (change != null) {
+            complete(
+                    id,
+                    change,
+                    Outcome.REJECTED,
+                    "the next leader has not fetched all acknowledged records: partition=" + name(change.target)
+                            + ", broker=" + successor + "; nothing was changed; try again when it has caught up");
+        }
+    }
+
     /** Fails the pending change of a partition that no longer exists. */
     void forget(PartitionId id) {
         PendingChange change = pending.get(id);

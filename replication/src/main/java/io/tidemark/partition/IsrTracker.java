@@ -32,6 +32,7 @@ final class IsrTracker {
     private final Replica self;
     private final LagLimit lag;
     private final long epochStartOffset;
+    private final HandoverPause handover = new HandoverPause();
     private PartitionState stored;
     private @Nullable PartitionState proposed;
     private ReplicaProgress[] others = {};
@@ -124,6 +125,7 @@ final class IsrTracker {
     /** Returns the next proposal and marks it in flight; null if none is needed or one is already in flight. */
     @Nullable
     PartitionState propose(long joinOffset, long logEndOffset, long ownOffset, long nowNs) {
+        boolean mustFenceHandover = handover.expire(stored, nowNs);
         if (proposed != null || (pausing && nowNs - pauseUntilNs < 0)) {
             return null;
         }
@@ -144,6 +146,9 @@ final class IsrTracker {
         if (next == null && isDiskFull) {
             next = handedOver(logEndOffset);
         }
+        if (next == null && mustFenceHandover) {
+            next = stored.withIsr(stored.isr(), stored.elr());
+        }
         if (next != null) {
             proposed = next;
             for (ReplicaProgress other : others) {
@@ -151,6 +156,16 @@ final class IsrTracker {
             }
         }
         return next;
+    }
+
+    void pauseForHandover(long nowNs) {
+        handover.extend(stored, nowNs);
+    }
+
+    /** Returns whether the controller or this leader may be writing a state that names a successor. */
+    boolean isHandingOver() {
+        PartitionState inFlight = proposed;
+        return handover.isActive() || (inFlight != null && inFlight.leader().broker() != self.broker());
     }
 
     void onDiskFull(boolean isFull) {

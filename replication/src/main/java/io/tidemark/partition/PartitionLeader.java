@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <li>An epoch starts at the leader's log end. Clients get no end offset until the high watermark reaches it.
  * <li>ISR changes are proposed one at a time. Time only triggers proposals; safety never depends on it.
  * <li>A fetch with an older epoch or incarnation has no effect. One with a newer epoch must be retried.
+ * <li>Before a planned leader change, acks LEADER pauses until a successor has caught up ({@link HandoverPause}).
  * </ol>
  *
  * <p>Owned by the progress stage; not thread-safe. Times come from a monotonic clock that may wrap. {@link
@@ -34,6 +35,8 @@ public final class PartitionLeader {
     private @Nullable List<Replica> registrations;
     private @Nullable IsrTracker isr;
     private long flushedOffset;
+    /** The end of the records that were accepted with acks LEADER or NONE. */
+    private long acceptedEnd;
 
     public PartitionLeader(PartitionId id, Replica self, LagLimit lag, LeaderDecisions out) {
         this.id = id;
@@ -208,6 +211,47 @@ public final class PartitionLeader {
     public void onDiskFull(boolean isFull, long nowNs) {
         tracker().onDiskFull(isFull);
         decide(tracker(), nowNs);
+    }
+
+    /**
+     * Notes that the records below the offset were accepted without waiting for their commit. Acks NONE continues
+     * during a handover, because its producer would not retry, and must not keep the successors from catching up.
+     */
+    public void onAcceptedEarly(long endOffset) {
+        if (!isHandingOver()) {
+            acceptedEnd = endOffset;
+        }
+    }
+
+    public long acceptedEnd() {
+        return acceptedEnd;
+    }
+
+    /** Starts or extends the {@link HandoverPause}, and returns the members that have all acknowledged records. */
+    public Successors prepareHandover(long nowNs) {
+        tracker().pauseForHandover(nowNs);
+        // An earlier leader may have acknowledged the records before this epoch.
+        long endOffset = Math.max(acceptedEnd, highWatermark.epochStartOffset());
+        return new Successors(
+                state().partitionEpoch(),
+                Successors.all(state()).brokers().stream()
+                        .filter(broker -> confirmedBy(broker) >= endOffset)
+                        .toList());
+    }
+
+    /** Returns whether acks LEADER must be rejected, because a successor may be elected at any time. */
+    public boolean isHandingOver() {
+        return tracker().isHandingOver();
+    }
+
+    /** Returns how many of the records that were accepted early a member of the ISR or ELR may lack. */
+    public long unreplicatedAt(int broker) {
+        return Math.max(0, acceptedEnd - confirmedBy(broker));
+    }
+
+    private long confirmedBy(int member) {
+        ReplicaProgress progress = tracker().progress(member);
+        return Math.max(highWatermark.value(), progress == null ? NO_OFFSET : progress.fetchOffset());
     }
 
     /** Sets the running brokers, before or after {@link #begin}. No follower can join the ISR until this is called. */

@@ -55,6 +55,11 @@ final class ReplicaProgress {
         return incarnation;
     }
 
+    /** Returns the offset of the last fetch in this epoch, or -1. */
+    long fetchOffset() {
+        return fetchOffset;
+    }
+
     /** Applies the stored ISR. A new member gets the full lag time. */
     void onStored(PartitionState state, long nowNs) {
         long entry = state.isrIncarnation(broker);

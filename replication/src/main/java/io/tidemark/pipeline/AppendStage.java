@@ -35,7 +35,7 @@ import org.agrona.concurrent.EpochClock;
  * broker's role from each partition state. Later stages read the role from the event.
  *
  * <p>A produce request is rejected unless this process leads in the requested epoch, the {@link LeaseRule} allows it
- * and, for acks ALL, the stored ISR meets min ISR.
+ * and, for acks ALL, the stored ISR meets min ISR. Acks LEADER is also rejected during a handover.
  */
 final class AppendStage {
     static final int ACKS_NONE = 0;
@@ -221,6 +221,8 @@ final class AppendStage {
         } else if (event.acks != ACKS_ALL && partition.handle.settings().isReplaced(state.leaderEpoch())) {
             // The request overtook the role change. With acks ALL, that change fails it unless it has committed.
             event.fail(ErrorCode.NOT_LEADER, null);
+        } else if (event.acks == ACKS_LEADER && partition.leader != null && partition.leader.isHandingOver()) {
+            event.fail(ErrorCode.NOT_LEADER, "the leader is handing the partition over; nothing was appended");
         } else if (event.leaderEpoch != ANY_EPOCH
                 && !KafkaAppend.isMarker(event.leaderEpoch)
                 && event.leaderEpoch < state.leaderEpoch()) {

@@ -44,7 +44,9 @@ enum EventType {
     /** This broker is no longer a replica of a partition, from the conductor. */
     RELEASE,
     /** The conductor's reply to a forwarded request. */
-    REPLY;
+    REPLY,
+    /** A planned leader change is to be prepared, from the conductor. */
+    HANDOVER;
 
     /** Returns whether the event appends to a log or truncates it. */
     boolean changesLog() {

@@ -590,7 +590,7 @@ final class Lane {
     void close() {
         context.handoff().close(context.config().lane());
         if (fenceCause == null && !restart.isResetDue()) {
-            LaneCleanup.run(context.config(), append::onClose);
+            LaneCleanup.run(context.config(), append::onClose, progress::onClose);
         }
         failEverything(ErrorCode.BROKER_CLOSING);
         flushAll();

@@ -39,7 +39,8 @@ final class LanePartition {
     boolean outdated;
 
     // Owned by the progress stage. The completion stage also reads the high watermark, which only grows within an
-    // epoch, and LaneFaults reads the state and role.
+    // epoch, and LaneFaults reads the state and role. The append stage asks the leader whether it is handing over,
+    // which no event in a batch of produce requests can change.
     @Nullable
     PartitionState state;
 

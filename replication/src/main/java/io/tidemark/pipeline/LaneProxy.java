@@ -67,6 +67,16 @@ public final class LaneProxy implements LocalLane {
         return publish(event);
     }
 
+    /** Makes a partition's leader prepare a handover. The reply is left in the request. */
+    public boolean prepareHandover(HandoverRequest request) {
+        ReplicationEvent event = claim(EventType.HANDOVER);
+        if (event == null) {
+            return false;
+        }
+        event.handover = request;
+        return publish(event);
+    }
+
     /** Replaces the registered brokers. The list must be immutable. */
     public boolean brokers(List<BrokerRegistration> live) {
         ReplicationEvent event = claim(EventType.BROKERS);

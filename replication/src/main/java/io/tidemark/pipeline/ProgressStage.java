@@ -34,6 +34,7 @@ final class ProgressStage {
     private final FollowerFetcher fetcher;
     private final LaneContext context;
     private final SyncRequests syncs;
+    private final UnreplicatedRecords unreplicated;
     private final ArrayList<LanePartition> leading = new ArrayList<>();
     private final ArrayList<LanePartition> advanced = new ArrayList<>();
     private final ArrayList<LanePartition> changed = new ArrayList<>();
@@ -58,6 +59,7 @@ final class ProgressStage {
         this.fetcher = fetcher;
         this.context = context;
         this.syncs = syncs;
+        this.unreplicated = new UnreplicatedRecords(context.config().brokerId());
         this.tickNs = Math.max(1, Math.min(TICK_MAX_NS, context.config().lag().maxNs() / TICKS_PER_LAG));
     }
 
@@ -78,6 +80,7 @@ final class ProgressStage {
             case PEER_DEAD -> onPeerDead(event);
             case REGISTERED -> onRegistered(event);
             case PARTITION_FAILED -> onPartitionFailed(event);
+            case HANDOVER -> onHandover(event);
             case FENCE -> onFence();
             case RELEASE -> {
                 if (event.partition != null) {
@@ -117,6 +120,13 @@ final class ProgressStage {
                             partition.log.logEndOffset());
         }
         changed.clear();
+        unreplicated.flush();
+    }
+
+    /** The lane may be closed before it has handled the fence that ends its leaderships. */
+    void onClose() {
+        leading.forEach(unreplicated::onStopped);
+        unreplicated.flush();
     }
 
     /** Expires parked requests, checks follower lag, and returns the number of replies. */
@@ -153,13 +163,22 @@ final class ProgressStage {
         if (leader != null) {
             leader.onLogEnd(event.nextOffset, partition.log.logStartOffset(), nowNs);
             fetches.onAppended(partition.served);
-            if (event.acks != AppendStage.ACKS_ALL
-                    && event.source != null
-                    && fetches.applyBackPressure(partition.served, event.length, event.source, nowNs)) {
-                LaneCounters.add(context.counters().producerPauses(), 1);
+            if (event.acks != AppendStage.ACKS_ALL && event.source != null) {
+                leader.onAcceptedEarly(event.nextOffset);
+                if (fetches.applyBackPressure(partition.served, event.length, event.source, nowNs)) {
+                    LaneCounters.add(context.counters().producerPauses(), 1);
+                }
             }
         }
         markChanged(partition);
+    }
+
+    private void onHandover(ReplicationEvent event) {
+        HandoverRequest request = event.handover;
+        if (request != null) {
+            LanePartition partition = partitions.get(request.id);
+            request.handle(partition == null ? null : partition.leader, nowNs);
+        }
     }
 
     private void onFetch(ReplicationEvent event) {
@@ -265,6 +284,8 @@ final class ProgressStage {
     }
 
     private void beginRole(LanePartition partition, PartitionRole role, PartitionState state) {
+        unreplicated.onNextEpoch(partition, state);
+        long acceptedEnd = partition.leader == null ? 0 : partition.leader.acceptedEnd();
         endRole(partition);
         Log log = partition.log;
         partition.role = role;
@@ -276,6 +297,7 @@ final class ProgressStage {
             leading.add(partition);
             partition.leader = leader;
             leader.begin(state, log.logStartOffset(), log.logEndOffset(), partition.highWatermark, nowNs);
+            leader.onAcceptedEarly(acceptedEnd);
             // A state can be older than the departure of an ISR member. The leader must see that departure too.
             leader.onBrokers(running, nowNs);
             partition.highWatermark = leader.highWatermark();
@@ -421,6 +443,7 @@ final class ProgressStage {
     }
 
     private void onFence() {
+        leading.forEach(unreplicated::onStopped);
         fetcher.onFence();
         partitions.forEach(this::fence);
         fetches.closeAll();

@@ -115,6 +115,9 @@ final class ReplicationEvent {
     @Nullable
     Runnable released;
 
+    @Nullable
+    HandoverRequest handover;
+
     long connectionId;
     /** Why a partition or an fsync failed. */
     @Nullable
@@ -165,6 +168,7 @@ final class ReplicationEvent {
         text = null;
         log = null;
         released = null;
+        handover = null;
         bytes = null;
         cause = null;
         code = ErrorCode.NONE;

@@ -6,10 +6,12 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.partition.Successors;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -41,6 +43,20 @@ final class RecordedControl implements ControllerDecisions {
     final Set<Replica> asked = new LinkedHashSet<>();
 
     final List<Integer> stalled = new ArrayList<>();
+
+    /** The states whose leaders were asked for their successors, if the test replies for them. */
+    final List<PartitionState> handovers = new ArrayList<>();
+
+    boolean defersSuccessors;
+
+    @Override
+    public Optional<Successors> askSuccessors(PartitionId id, PartitionState state) {
+        if (!defersSuccessors) {
+            return Optional.of(Successors.all(state));
+        }
+        handovers.add(state);
+        return Optional.empty();
+    }
 
     @Override
     public void writePartition(PartitionId id, StateVersion expected, PartitionState state) {

@@ -12,8 +12,10 @@ import static io.tidemark.kafka.RecordRequests.idempotent;
 import static io.tidemark.kafka.RecordRequests.listOffset;
 import static io.tidemark.kafka.RecordRequests.poll;
 import static io.tidemark.kafka.RecordRequests.produce;
+import static io.tidemark.kafka.RecordRequests.producer;
 import static io.tidemark.kafka.RecordRequests.send;
 import static io.tidemark.kafka.RecordRequests.values;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -24,12 +26,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,6 +101,35 @@ class LeaderChangeTest {
         assertError(Errors.NOT_LEADER_OR_FOLLOWER, send(leader, fetch(TOPIC, 0)).errorCode());
         assertError(
                 Errors.NOT_LEADER_OR_FOLLOWER, listOffset(leader, TOPIC, -1, 4).errorCode());
+    }
+
+    @Test
+    @Tag("slow")
+    void aStoppingLeaderLosesNothingThatItAcknowledgedWithAcks1() {
+        start(1);
+        Map<Long, String> acknowledged = new ConcurrentHashMap<>();
+        int sent = 0;
+        try (var producer = producer(cluster, "acks", "1", "linger.ms", 0)) {
+            CompletableFuture<Void> stopped = new CompletableFuture<>();
+            for (; !stopped.isDone(); sent++) {
+                String value = Integer.toString(sent);
+                var last = producer.send(
+                        new ProducerRecord<>(TOPIC, value), (stored, e) -> acknowledged.put(stored.offset(), value));
+                if (sent % 20 == 0) {
+                    assertDoesNotThrow(() -> last.get());
+                }
+                if (sent == 200) {
+                    stopped = CompletableFuture.runAsync(cluster.broker(2)::close);
+                }
+            }
+        }
+
+        // A lost record would share its offset with a later one.
+        assertEquals(sent, acknowledged.size());
+        try (var consumer = consumer(cluster, TOPIC, 1)) {
+            poll(consumer, 2 + sent).forEach(record -> acknowledged.remove(record.offset(), record.value()));
+        }
+        assertEquals(Map.of(), acknowledged);
     }
 
     @Test

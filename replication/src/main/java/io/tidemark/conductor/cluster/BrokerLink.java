@@ -6,6 +6,7 @@ import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.Successors;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
@@ -20,10 +21,12 @@ import io.tidemark.wire.sbe.UpdateStatesReplyDecoder;
 import io.tidemark.wire.sbe.UpdateStatesReplyEncoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestEncoder;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -69,6 +72,9 @@ public final class BrokerLink implements ConnectionHandler {
         void acknowledged(int broker, List<StoredPartition> partitions, List<UUID> deleted);
 
         void logEnd(PartitionId id, Replica replica, LogEnd end);
+
+        /** Receives the reply to {@link BrokerLink#askSuccessors}. */
+        default void successors(PartitionId id, Successors successors) {}
     }
 
     private final Context context;
@@ -79,6 +85,8 @@ public final class BrokerLink implements ConnectionHandler {
     private final Set<PartitionId> changed = new LinkedHashSet<>();
     private final Set<UUID> deletions = new LinkedHashSet<>();
     private final Set<PartitionId> asked = new HashSet<>();
+    private final Set<PartitionId> handovers = new HashSet<>();
+    private final List<StoredPartition> sentHandovers = new ArrayList<>();
     private List<StoredPartition> sent = List.of();
     private List<UUID> sentDeletions = List.of();
     private @Nullable Connection connection;
@@ -116,6 +124,12 @@ public final class BrokerLink implements ConnectionHandler {
     /** Requests the partition's log end once, with the next update. */
     public void askLogEnd(PartitionId id) {
         asked.add(id);
+        changed.add(id);
+    }
+
+    /** Asks the partition's leader once to prepare a handover, with the next update. */
+    public void askSuccessors(PartitionId id) {
+        handovers.add(id);
         changed.add(id);
     }
 
@@ -159,12 +173,16 @@ public final class BrokerLink implements ConnectionHandler {
         List<StoredPartition> batch = new ArrayList<>();
         for (Iterator<PartitionId> all = changed.iterator();
                 all.hasNext() && batch.size() < RECORDS_MAX && deletions.isEmpty(); ) {
-            StoredPartition partition = context.view().partition(all.next());
+            PartitionId id = all.next();
+            StoredPartition partition = context.view().partition(id);
             all.remove();
             if (partition != null) {
                 batch.add(partition);
+            } else {
+                handovers.remove(id);
             }
         }
+        sentHandovers.clear();
         UpdateStatesRequestEncoder request = writer.updateStatesRequest()
                 .correlationId(++correlationId)
                 .controllerBroker(context.brokerId())
@@ -184,7 +202,7 @@ public final class BrokerLink implements ConnectionHandler {
                     .createRevision(partition.version().createRevision())
                     .modRevision(partition.version().modRevision())
                     .casToken(partition.version().casToken())
-                    .asksLogEnd((short) (asked.remove(partition.id()) ? 1 : 0))
+                    .asksLogEnd(question(partition))
                     .topicName(partition.topic().name())
                     .putTopicJson(topicJson, 0, topicJson.length)
                     .putStateJson(stateJson, 0, stateJson.length);
@@ -202,6 +220,18 @@ public final class BrokerLink implements ConnectionHandler {
         to.send(writer.buffer(), 0, writer.length());
         to.flush();
         return 1;
+    }
+
+    /** Returns the value of {@code asksLogEnd}. The controller repeats a request that had to make way for another. */
+    private short question(StoredPartition partition) {
+        boolean asksLogEnd = asked.remove(partition.id());
+        if (handovers.remove(partition.id())
+                && !asksLogEnd
+                && partition.state().leader().broker() == broker.broker()) {
+            sentHandovers.add(partition);
+            return HandoverWire.ASKS_SUCCESSORS;
+        }
+        return (short) (asksLogEnd ? 1 : 0);
     }
 
     private void drop(Connection current) {
@@ -232,16 +262,31 @@ public final class BrokerLink implements ConnectionHandler {
             UpdateStatesReplyDecoder reply =
                     reader.updateStatesReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
             replied(from, ErrorCode.of(reply.code()), reply.controllerEpoch());
-            for (UpdateStatesReplyDecoder.LogEndsDecoder end : reply.logEnds()) {
-                context.logEnd(
-                        new PartitionId(new UUID(end.topicIdHigh(), end.topicIdLow()), end.partition()),
-                        new Replica(broker.broker(), broker.incarnation()),
-                        // Before version 3, the high watermark decodes as a negative number.
-                        new LogEnd(end.lastEpoch(), end.endOffset(), Math.max(0, end.highWatermark())));
-            }
+            onLogEnds(reply);
         } else {
             drop(from);
         }
+    }
+
+    private void onLogEnds(UpdateStatesReplyDecoder reply) {
+        Map<PartitionId, List<LogEnd>> successors = new HashMap<>();
+        for (UpdateStatesReplyDecoder.LogEndsDecoder entry : reply.logEnds()) {
+            PartitionId id = new PartitionId(new UUID(entry.topicIdHigh(), entry.topicIdLow()), entry.partition());
+            // Before version 3, the high watermark decodes as a negative number.
+            LogEnd end = new LogEnd(entry.lastEpoch(), entry.endOffset(), Math.max(0, entry.highWatermark()));
+            if (HandoverWire.isSuccessor(end)) {
+                successors.computeIfAbsent(id, none -> new ArrayList<>()).add(end);
+            } else {
+                context.logEnd(id, new Replica(broker.broker(), broker.incarnation()), end);
+            }
+        }
+        if (reply.code() == ErrorCode.NONE.code()) {
+            for (StoredPartition partition : sentHandovers) {
+                List<LogEnd> entries = successors.getOrDefault(partition.id(), List.of());
+                context.successors(partition.id(), HandoverWire.decode(partition.state(), entries));
+            }
+        }
+        sentHandovers.clear();
     }
 
     private void handshakeDone(Connection from, ErrorCode code, long incarnation) {

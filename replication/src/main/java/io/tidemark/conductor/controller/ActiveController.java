@@ -35,6 +35,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.partition.Successors;
 import io.tidemark.transport.Transport;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -200,7 +201,7 @@ final class ActiveController
     }
 
     boolean isBusy() {
-        return !retries.isEmpty() || requests.isBusy();
+        return !retries.isEmpty() || requests.isBusy() || core.isBusy();
     }
 
     /** Ends the term and returns the callbacks of the unfinished admin requests. */
@@ -438,6 +439,20 @@ final class ActiveController
         } else {
             publisher.askLogEnd(id, replica.broker());
         }
+    }
+
+    @Override
+    public Optional<Successors> askSuccessors(PartitionId id, PartitionState state) {
+        if (state.leader().broker() == brokerId) {
+            return Optional.of(events.prepareHandover(id, state));
+        }
+        publisher.askSuccessors(id, state.leader().broker());
+        return Optional.empty();
+    }
+
+    @Override
+    public void successors(PartitionId id, Successors successors) {
+        core.onSuccessors(id, successors);
     }
 
     @Override

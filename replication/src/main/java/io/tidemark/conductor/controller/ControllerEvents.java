@@ -6,6 +6,8 @@ import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Successors;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -24,6 +26,11 @@ public interface ControllerEvents {
 
     /** Returns the end of a local log; empty if it is not open or has failed. */
     Optional<LogEnd> logEnd(PartitionId id);
+
+    /** Makes this broker, as the leader of the state, prepare a handover. Returns who can replace it so far. */
+    default Successors prepareHandover(PartitionId id, PartitionState state) {
+        return Successors.all(state);
+    }
 
     /** Returns the replication throttle of this broker in bytes per second. */
     long throttleRate();

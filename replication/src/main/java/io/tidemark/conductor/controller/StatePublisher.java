@@ -61,6 +61,13 @@ final class StatePublisher {
         }
     }
 
+    void askSuccessors(PartitionId id, int leader) {
+        BrokerLink link = links.get(leader);
+        if (link != null) {
+            link.askSuccessors(id);
+        }
+    }
+
     int tick(long nowNs) {
         int count = 0;
         for (BrokerLink link : links.values()) {

@@ -8,6 +8,8 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.Successors;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,8 +20,13 @@ import org.jspecify.annotations.Nullable;
  * Marks the broker as LEAVING, keeps serving until other brokers have taken over, and then deregisters. On seeing
  * LEAVING, the controller moves the broker's leaderships and each leader removes it from the ISR.
  *
- * <p>The handover ends when the broker leads no partition that a running ISR member could lead and is in no running
- * leader's ISR. It also ends if the registration is lost or the timeout passes, as in a coordination outage.
+ * <p>From the start, the broker's leaders reject acks LEADER, so that their followers can catch up (R14a). The broker
+ * gives them a short time for that before it announces LEAVING. A controller of release 0.4 elects a successor without
+ * asking, and followers that are shutting down too stop fetching when they see the announcement.
+ *
+ * <p>The handover ends when the broker leads no partition that a running ISR member could lead, no registered member
+ * lacks a record that it has acknowledged, and it is in no running leader's ISR. It also ends if the registration is
+ * lost or the timeout passes, as in a coordination outage.
  *
  * <p>Source: KIP-841 (a broker that shuts down is in no ISR); KAFKA-9189 (shutdown must not block on coordination).
  */
@@ -28,10 +35,18 @@ public final class ControlledShutdown {
 
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    private static final long HEAD_START_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** The followers' head start takes at most this part of the timeout. */
+    private static final int HEAD_START_DIVISOR = 4;
+
     /** The conductor's part of the shutdown. */
     public interface Host {
         /** The handover has started: stop proposing ISR changes and campaigning. */
         void leaving();
+
+        /** Makes this broker, as the leader of the state, prepare a handover. Returns who can replace it so far. */
+        Successors prepareHandover(PartitionId id, PartitionState state);
 
         /** Stops serving and deregisters. Fails if the store does not confirm the removal. */
         CompletionStage<Void> end();
@@ -48,6 +63,7 @@ public final class ControlledShutdown {
     private @Nullable CompletableFuture<Void> result;
     private boolean isAnnouncing;
     private boolean isEnded;
+    private long headStartEndNs;
     private long announceNs;
     private long nextCheckNs;
     private long deadlineNs;
@@ -69,6 +85,7 @@ public final class ControlledShutdown {
         }
         result = onLeft;
         deadlineNs = nowNs + timeoutNs;
+        headStartEndNs = nowNs + Math.min(HEAD_START_MAX_NS, timeoutNs / HEAD_START_DIVISOR);
         announceNs = nowNs;
         nextCheckNs = nowNs;
         if (session.registration() == null) {
@@ -96,18 +113,45 @@ public final class ControlledShutdown {
         boolean isAnnounced = seen != null
                 && seen.registration().incarnation() == registration.broker().incarnation()
                 && !seen.registration().isRunning();
-        if (!isAnnounced) {
-            return announce(nowNs);
-        }
         if (nextCheckNs - nowNs > 0) {
             return 0;
         }
         nextCheckNs = nowNs + CHECK_INTERVAL_NS;
+        boolean areFollowersBehind = prepareHandovers(registration.self());
+        if (!isAnnounced) {
+            return areFollowersBehind && headStartEndNs - nowNs > 0 ? 0 : announce(nowNs);
+        }
         if (isHandoverPending(registration.self())) {
+            return 0;
+        }
+        if (areFollowersBehind) {
             return 0;
         }
         end();
         return 1;
+    }
+
+    /**
+     * Returns whether a registered member may lack records that this broker has acknowledged as the leader. Members of
+     * the ELR count too, because one is elected after this broker has deregistered. A partition without any registered
+     * member keeps accepting acks LEADER.
+     */
+    private boolean prepareHandovers(Replica self) {
+        boolean isBehind = false;
+        for (PartitionId id : view.partitions()) {
+            StoredPartition partition = view.partition(id);
+            if (partition == null || !partition.state().leader().equals(self)) {
+                continue;
+            }
+            List<Integer> members = Successors.all(partition.state()).brokers().stream()
+                    .filter(broker -> view.broker(broker) != null)
+                    .toList();
+            if (!members.isEmpty()) {
+                isBehind |=
+                        !host.prepareHandover(id, partition.state()).brokers().containsAll(members);
+            }
+        }
+        return isBehind;
     }
 
     private int announce(long nowNs) {

@@ -20,9 +20,11 @@ import io.tidemark.log.FileNames;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.partition.Successors;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -118,6 +120,47 @@ class ControlledShutdownStepsTest {
         assertEquals(List.of("leaving", "end"), subject.events);
     }
 
+    // R14a: a controller that does not ask the leader elects a successor as soon as it sees LEAVING.
+    @Test
+    void shouldGiveItsFollowersAHeadStartBeforeItAnnounces() {
+        Subject subject = subject();
+        subject.see(Records.state(ONE, TWO, THREE));
+        subject.areFollowersBehind = true;
+        var unused = subject.leave();
+
+        cluster.advance(Duration.ofMillis(400));
+        assertEquals(BrokerRegistration.Status.RUNNING, registration().status());
+        cluster.advance(Duration.ofMillis(200));
+        assertEquals(BrokerRegistration.Status.LEAVING, registration().status());
+    }
+
+    // R14a: the ELR member is elected once the leader has deregistered.
+    @Test
+    void shouldWaitForARegisteredMemberOfTheElrToCatchUp() {
+        Subject subject = subject();
+        subject.see(Records.state(ONE, TWO, THREE).withIsr(List.of(ONE), List.of(TWO)));
+        subject.areFollowersBehind = true;
+        CompletableFuture<Void> left = subject.leave();
+        cluster.advance(LIMIT.dividedBy(2));
+        assertFalse(left.isDone());
+
+        subject.areFollowersBehind = false;
+        cluster.advance(Duration.ofMillis(100));
+        assertTrue(left.isDone());
+    }
+
+    @Test
+    void shouldNotPauseAPartitionWithoutAnotherRegisteredMember() {
+        Subject subject = subject();
+        cluster.delete(MetadataKeys.brokerId(2));
+        cluster.advance(Duration.ofMillis(100));
+        subject.see(Records.state(ONE, TWO, THREE).withIsr(List.of(ONE), List.of(TWO)));
+        CompletableFuture<Void> left = subject.leave();
+        cluster.await("left", left::isDone);
+
+        assertEquals(0, subject.handoverRequests);
+    }
+
     // CO-12: the coordination service is down.
     @Test
     void shouldEndInTimeWhenCoordinationIsDown() {
@@ -193,6 +236,8 @@ class ControlledShutdownStepsTest {
         private final Coordination client = cluster.client("broker-1");
         private final BrokerSession session;
         private final ControlledShutdown shutdown;
+        private boolean areFollowersBehind;
+        private int handoverRequests;
 
         private Subject() {
             ConductorQueue queue = cluster.queue("conductor");
@@ -239,6 +284,12 @@ class ControlledShutdownStepsTest {
         @Override
         public void leaving() {
             events.add("leaving");
+        }
+
+        @Override
+        public Successors prepareHandover(PartitionId id, PartitionState state) {
+            handoverRequests++;
+            return areFollowersBehind ? Successors.none(state) : Successors.all(state);
         }
 
         @Override
