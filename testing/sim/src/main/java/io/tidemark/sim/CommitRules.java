@@ -10,6 +10,7 @@ final class CommitRules {
     private final SimCluster cluster;
     private final Oracle oracle;
     private final LogRules logs;
+    private final HandoverRules handovers;
     /** Commits checked on FSYNCED topics. The disks are inspected after the 16th, 32nd, 64th and so on. */
     private int fsyncedCommits;
 
@@ -19,6 +20,7 @@ final class CommitRules {
         this.cluster = cluster;
         this.oracle = oracle;
         this.logs = logs;
+        this.handovers = new HandoverRules(cluster, oracle);
     }
 
     private void trace(String text) {
@@ -104,6 +106,7 @@ final class CommitRules {
         mirror.partitionEpoch = view.partitionEpoch();
         mirror.incarnation = view.incarnation();
         mirror.highWatermark = highWatermark;
+        handovers.check(model);
     }
 
     /** Checks that a late message never moves a process back to an older partition state (I-16). */

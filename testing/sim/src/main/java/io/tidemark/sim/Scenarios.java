@@ -27,6 +27,7 @@ final class Scenarios {
             EpochScenarios.class,
             FollowerReadScenarios.class,
             GroupScenarios.class,
+            HandoverScenarios.class,
             IsrScenarios.class,
             LiveMoveScenarios.class,
             MachineScenarios.class,

@@ -35,6 +35,8 @@ final class SimCluster implements AutoCloseable {
     String clientRack = "";
     /** Whether the topic under load recovers with a majority. Set before the brokers start. */
     boolean hasMajorityRule;
+    /** Whether no fault keeps the controller from reaching a leader; see {@link HandoverRules}. */
+    boolean areLeadersReachable;
     /** Wraps the disk of each broker process that starts later. */
     UnaryOperator<FileSystem> diskWrapper = UnaryOperator.identity();
 
