@@ -311,7 +311,7 @@ final class Applier implements Runnable, RecordHandler, Replica.Events {
 
     @Override
     public void onSnapshotRequest(long id, Supplier<SnapshotTask> capture) {
-        host.snapshots.onRequest(id, () -> {
+        host.snapshots.onRequest(replica.nextOffset() - 1, id, () -> {
             upkeep.requireAgreement();
             checkpoints.write();
             final SnapshotTask task = capture.get();

@@ -71,10 +71,15 @@ final class Host<C, R> {
         this.reads = new Reads(context, consumer);
         this.duties = new Duties<>(
                 context, application, machine::isBusy, (term, command) -> submit(null, term, command), this::wakeTimer);
-        this.hold = new Hold(context.id, System.nanoTime());
+        this.hold = new Hold(context.id, settings.timeout().toNanos(), System.nanoTime());
         this.schedule = new SnapshotSchedule(context.id, System.nanoTime());
         this.monitor = new HostMonitor(this, consumer);
-        this.snapshots = new SnapshotWriter(context, hold, schedule, monitor);
+        this.snapshots = new SnapshotWriter(
+                context,
+                hold,
+                schedule,
+                monitor,
+                settings.spares() == null ? null : new SpareMachine(settings.spares(), application));
         this.ready = context.newFuture();
         this.stopped = context.newFuture();
         this.applyRunner = settings.runner("apply");

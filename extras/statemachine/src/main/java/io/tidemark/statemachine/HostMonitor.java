@@ -55,6 +55,11 @@ final class HostMonitor {
                 snapshots.lastTimeMs());
     }
 
+    /** Returns the offset of the last complete snapshot, or -1. */
+    long snapshotOffset() {
+        return applied.snapshotOffset;
+    }
+
     synchronized void onEndOffset(long offset) {
         endOffset = Math.max(endOffset, offset);
         answeredNs = System.nanoTime();

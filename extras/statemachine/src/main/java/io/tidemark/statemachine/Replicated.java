@@ -223,6 +223,7 @@ public final class Replicated<C, R> implements AutoCloseable {
         private Duration leaderTimeout = Duration.ofSeconds(5);
         private boolean mayLead = true;
         private boolean checksResults = true;
+        private @Nullable Supplier<? extends StateMachine<?, ?>> spares;
 
         private Builder(String name, @Nullable Broker broker, @Nullable Client client) {
             if (Objects.requireNonNull(name, "name").isEmpty()) {
@@ -284,6 +285,18 @@ public final class Replicated<C, R> implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Has this host restore each of its snapshots into a spare machine, before any host can use the snapshot or
+         * trim the log. If {@link StateMachine#restore} throws, the snapshot fails. By default, only the checksum is
+         * verified. The spare runs on the snapshot's thread, and is closed afterwards if it is {@link AutoCloseable}.
+         *
+         * @param factory returns a new, empty machine that shares no state or files with a running one
+         */
+        public Builder verifySnapshots(Supplier<? extends StateMachine<?, ?>> factory) {
+            spares = Objects.requireNonNull(factory, "factory");
+            return this;
+        }
+
         private static long positive(String what, long value) {
             if (value < 1) {
                 throw new IllegalArgumentException(what + " must be 1 or more: " + what + "=" + value);
@@ -322,7 +335,8 @@ public final class Replicated<C, R> implements AutoCloseable {
                     timeout,
                     leaderTimeout,
                     mayLead,
-                    checksResults);
+                    checksResults,
+                    spares);
             // Validates the longer topic name.
             settings.snapshots();
             final Client used = broker == null ? Objects.requireNonNull(client) : broker.client();

@@ -1,12 +1,24 @@
 package io.tidemark.statemachine;
 
+import io.tidemark.statemachine.core.SnapshotTask;
 import java.io.IOException;
 import java.io.OutputStream;
 
 /** A fixed view of a {@link StateMachine}, which another thread writes while commands continue. */
 @FunctionalInterface
 public interface Snapshot extends AutoCloseable {
-    /** Writes the state. The stream is buffered and has no size limit. Closing it is optional. */
+    /**
+     * Returns the view of a state that takes no bytes, as that of a stateless machine does. Any other view that writes
+     * nothing is rejected once a command has been applied, because that usually means a stream that was not flushed.
+     */
+    static Snapshot empty() {
+        return SnapshotTask.EMPTY;
+    }
+
+    /**
+     * Writes the state. The stream is buffered and has no size limit. Closing it is optional, but flush any stream that
+     * wraps it.
+     */
     void writeTo(OutputStream out) throws IOException;
 
     /** Releases the view. Called once, also after a failure. */

@@ -29,7 +29,7 @@ final class SnapshotLoader implements AutoCloseable {
         this.host = owner.context;
         this.monitor = owner.monitor;
         this.checkRunning = owner::checkRunning;
-        this.reader = new SnapshotReader(host, checkRunning);
+        this.reader = new SnapshotReader(host, checkRunning, () -> {});
     }
 
     /**
@@ -106,11 +106,7 @@ final class SnapshotLoader implements AutoCloseable {
 
     private byte[] nextValue() {
         try {
-            final SnapshotReader.Fetched record = reader.next();
-            if (record == null) {
-                throw new TidemarkException(ErrorCode.CORRUPT_BATCH, "a verified chunk cannot be read again", null);
-            }
-            return record.value();
+            return reader.nextValue();
         } catch (TidemarkException e) {
             readFailure = e;
             throw e;

@@ -26,17 +26,19 @@ final class SnapshotReader implements AutoCloseable {
 
     private final String name;
     private final Runnable checkRunning;
+    private final Runnable onProgress;
     private final TopicPartition partition;
     private final Consumer consumer;
     private final ArrayDeque<Fetched> fetched = new ArrayDeque<>();
     private long end;
 
-    /** A record of the topic. */
-    record Fetched(long offset, byte[] value) {}
+    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    private record Fetched(long offset, byte[] value) {}
 
-    SnapshotReader(HostContext host, Runnable checkRunning) {
+    SnapshotReader(HostContext host, Runnable checkRunning, Runnable onProgress) {
         this.name = host.settings.name();
         this.checkRunning = checkRunning;
+        this.onProgress = onProgress;
         this.partition = host.settings.snapshots();
         this.consumer = host.client.consumer(
                 ConsumerConfig.builder().maxPollRecords(POLL_RECORDS).build());
@@ -48,9 +50,7 @@ final class SnapshotReader implements AutoCloseable {
 
     /** Verifies the snapshots from an offset, or from the topic's start if that is higher, to its present end. */
     SnapshotScan scan(long from) {
-        consumer.assign(List.of(partition));
-        end = Objects.requireNonNull(consumer.readBarrier(List.of(partition)).get(partition));
-        seek(Math.min(end, Math.max(from, startOf(partition))));
+        open(from);
         final SnapshotScan scan = new SnapshotScan();
         for (Fetched record = next(); record != null; record = next()) {
             scan.accept(record.offset(), record.value());
@@ -58,14 +58,29 @@ final class SnapshotReader implements AutoCloseable {
         return scan;
     }
 
+    /** Starts a pass from an offset, or from the topic's start if that is higher, to its present end. */
+    void open(long from) {
+        consumer.assign(List.of(partition));
+        end = Objects.requireNonNull(consumer.readBarrier(List.of(partition)).get(partition));
+        seek(Math.min(end, Math.max(from, startOf(partition))));
+    }
+
     void seek(long offset) {
         fetched.clear();
         consumer.seek(partition, offset);
     }
 
-    /** Returns the next readable record, or null at the end of the last scan. */
-    @Nullable
-    Fetched next() {
+    /** Returns the value of the next record, for a caller that knows of a further chunk. */
+    byte[] nextValue() {
+        final Fetched record = next();
+        if (record == null) {
+            throw new TidemarkException(ErrorCode.CORRUPT_BATCH, "a stored chunk cannot be read back", null);
+        }
+        return record.value();
+    }
+
+    /** Returns the next readable record, or null at the end of the pass. */
+    private @Nullable Fetched next() {
         while (fetched.isEmpty() && consumer.position(partition) < end) {
             checkRunning.run();
             try {
@@ -81,6 +96,7 @@ final class SnapshotReader implements AutoCloseable {
                 consumer.seek(partition, consumer.position(partition) + 1);
             }
         }
+        onProgress.run();
         return fetched.poll();
     }
 

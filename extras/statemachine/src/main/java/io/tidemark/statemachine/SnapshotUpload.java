@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,29 +28,43 @@ final class SnapshotUpload {
     private final HostContext host;
     private final Settings settings;
     private final Admin admin;
+    private final Runnable checkRunning;
     private final Runnable onProgress;
     private final AtomicReference<@Nullable TidemarkException> sendFailure = new AtomicReference<>();
 
     /** The size of the largest record that the topic has accepted. */
     private int acceptedBytes;
 
-    /** {@code onProgress} throws once the host has ended. */
-    SnapshotUpload(HostContext host, Runnable onProgress) {
+    /** The offset of the first chunk, or -1. */
+    private long firstChunk = -1;
+
+    /** {@code checkRunning} throws once the snapshot must end. */
+    SnapshotUpload(HostContext host, Runnable checkRunning, Runnable onProgress) {
         this.host = host;
         this.settings = host.settings;
         this.admin = host.client.admin();
         this.onProgress = onProgress;
+        this.checkRunning = checkRunning;
     }
 
-    /** Writes the records, creating the topic again if it was deleted, and returns its id. */
+    /** Writes the chunks, creating the topic again if it was deleted, and returns its id. */
     UUID write(SnapshotTask task) throws IOException {
         final TopicDescription topic = Topics.ensure(admin, settings.snapshots().topic(), settings);
         // Another client may have created it again, with retention.
         Topics.check(topic, settings);
+        store(sink -> task.write(CHUNK_BYTES, sink));
+        return topic.topicId();
+    }
+
+    private interface Source {
+        void writeTo(Predicate<byte[]> sink) throws IOException;
+    }
+
+    private void store(Source records) throws IOException {
         final Producer producer = host.client.producer(
                 ProducerConfig.builder().bufferBytes(BUFFER_BYTES).build());
         try {
-            task.write(CHUNK_BYTES, record -> send(producer, record));
+            records.writeTo(record -> send(producer, record));
             producer.flush();
         } finally {
             producer.close(Duration.ZERO);
@@ -57,24 +72,36 @@ final class SnapshotUpload {
         if (sendFailure.get() != null) {
             throw new IOException("a record of the snapshot was not stored", sendFailure.get());
         }
-        return topic.topicId();
+    }
+
+    /** Restores the stored chunks into a spare machine. */
+    void verify(SnapshotTask task, SpareMachine spare) throws IOException {
+        try (SnapshotReader reader = new SnapshotReader(host, checkRunning, onProgress)) {
+            reader.open(firstChunk);
+            spare.verify(task, reader::nextValue);
+        }
     }
 
     /** Waits for a record that is larger than all before it, and returns false if it exceeds the topic's limit. */
     private boolean send(Producer producer, byte[] record) {
-        onProgress.run();
+        checkRunning.run();
         final TidemarkException earlier = sendFailure.get();
         if (earlier != null) {
             throw earlier;
         }
         final String topic = settings.snapshots().topic();
         if (record.length <= acceptedBytes) {
-            producer.send(topic, 0, null, record, (position, failure) -> sendFailure.compareAndSet(null, failure));
+            producer.send(topic, 0, null, record, (position, failure) -> {
+                sendFailure.compareAndSet(null, failure);
+                onProgress.run();
+            });
             return true;
         }
         try {
             producer.flush();
-            producer.send(topic, 0, null, record).join();
+            final long offset = producer.send(topic, 0, null, record).join().offset();
+            firstChunk = firstChunk < 0 ? offset : firstChunk;
+            onProgress.run();
         } catch (CompletionException e) {
             if (e.getCause() instanceof TidemarkException cause && cause.reason() == ErrorCode.BATCH_TOO_LARGE) {
                 return false;
@@ -86,6 +113,7 @@ final class SnapshotUpload {
     }
 
     void complete(SnapshotTask task, UUID topicId) throws IOException {
+        store(task::writeManifest);
         final SnapshotScan scan = readBack(task);
         final byte[] done = task.doneRecord(scan);
         if (done == null) {
@@ -116,7 +144,7 @@ final class SnapshotUpload {
     }
 
     private SnapshotScan readBack(SnapshotTask task) {
-        try (SnapshotReader reader = new SnapshotReader(host, onProgress)) {
+        try (SnapshotReader reader = new SnapshotReader(host, checkRunning, onProgress)) {
             for (long from = task.previousChunk(); ; ) {
                 try {
                     final SnapshotScan scan = reader.scan(from);
@@ -125,7 +153,7 @@ final class SnapshotUpload {
                     }
                     from = 0;
                 } catch (OffsetOutOfRangeException trimmed) {
-                    onProgress.run();
+                    checkRunning.run();
                 }
             }
         }

@@ -25,6 +25,8 @@ final class SnapshotWriter {
     private final Hold hold;
     private final SnapshotSchedule schedule;
     private final HostMonitor monitor;
+    private final @Nullable SpareMachine spare;
+    private final AwaitedSnapshots awaited;
 
     // Guarded by the monitor.
     private @Nullable Attempt next;
@@ -33,17 +35,21 @@ final class SnapshotWriter {
     private @Nullable TidemarkException rejection;
     private CompletableFuture<Void> compared = new CompletableFuture<>();
     private @Nullable TidemarkException requestFailure;
-    private long chunkDeadlineNs;
-    private boolean hasWarned;
+    private @Nullable SnapshotTask writing;
+    private long requestOffset;
+    private boolean hasStalled;
 
     /** The deadline is for the request to appear in the log. */
     private record Attempt(long id, long deadlineNs, CompletableFuture<Long> future) {}
 
-    SnapshotWriter(HostContext host, Hold hold, SnapshotSchedule schedule, HostMonitor monitor) {
+    SnapshotWriter(
+            HostContext host, Hold hold, SnapshotSchedule schedule, HostMonitor monitor, @Nullable SpareMachine spare) {
         this.host = host;
         this.hold = hold;
         this.schedule = schedule;
         this.monitor = monitor;
+        this.spare = spare;
+        this.awaited = new AwaitedSnapshots(host);
     }
 
     /** Returns the offset of a snapshot that starts after this call. */
@@ -91,14 +97,16 @@ final class SnapshotWriter {
     }
 
     void expire(long nowNs) {
+        awaited.complete(monitor.snapshotOffset(), hold.postponesSnapshots(nowNs), nowNs);
+        watchProgress(nowNs);
         final Attempt overdue;
         final TidemarkException timeout;
         synchronized (this) {
-            warnIfStalled(nowNs);
             overdue = current == null ? next : current;
             if (thread != null && !thread.isAlive()) {
                 // Its cleanup kept failing. The request times out.
                 thread = null;
+                writing = null;
                 hold.onWriting(false, nowNs);
             }
             if (overdue == null || thread != null || (requestFailure == null && nowNs - overdue.deadlineNs < 0)) {
@@ -120,24 +128,40 @@ final class SnapshotWriter {
         Persistently.fail(overdue.future, timeout);
     }
 
-    private void warnIfStalled(long nowNs) {
-        if (thread != null && !hasWarned && nowNs - chunkDeadlineNs >= 0) {
-            hasWarned = true;
-            LOG.warn(
-                    "state machine {} has written nothing of its snapshot for {} ms; the log grows until snapshot() and"
-                            + " Snapshot.writeTo return; take a thread dump: thread={}",
-                    host.settings.name(),
-                    host.settings.timeout().toMillis(),
-                    thread.getName());
+    /** Reports a stalled snapshot. It is not interrupted, which would close the application's file channels. */
+    private void watchProgress(long nowNs) {
+        final Attempt queued;
+        final TidemarkException stall;
+        synchronized (this) {
+            if (writing != null && writing.pollProgress()) {
+                hold.onProgress(nowNs);
+            }
+            queued = next != null && nowNs - next.deadlineNs >= 0 ? next : null;
+            if (thread == null || current == null || !hold.isStalled(nowNs) || (hasStalled && queued == null)) {
+                return;
+            }
+            stall = new TidemarkException(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    "the snapshot hangs or does not end, so this host leaves snapshots to the others until it has"
+                            + " ended: name=" + host.settings.name() + ", offset=" + requestOffset + ", thread="
+                            + thread.getName() + "; take a thread dump, and restart the host if snapshot() or"
+                            + " Snapshot.writeTo stays blocked",
+                    null);
+            if (!hasStalled) {
+                awaited.add(requestOffset, current.future, stall, nowNs);
+                hasStalled = true;
+                monitor.onSnapshotEnded(stall);
+                LOG.warn("state machine {}: {}", host.settings.name(), stall.getMessage());
+            }
+            next = queued == null ? next : null;
+        }
+        if (queued != null) {
+            Persistently.fail(queued.future, stall);
         }
     }
 
-    private synchronized void onProgress() {
-        chunkDeadlineNs = host.deadlineNs();
-    }
-
     /** Called by the apply thread at the request's offset. */
-    void onRequest(long id, Supplier<SnapshotTask> capture) {
+    void onRequest(long offset, long id, Supplier<SnapshotTask> capture) {
         final CompletableFuture<SnapshotTask> captured = new CompletableFuture<>();
         synchronized (this) {
             if (thread != null || rejection != null || (current != null && current.id != id)) {
@@ -146,8 +170,8 @@ final class SnapshotWriter {
             // A request that has timed out is still served, or an overloaded host would never write a snapshot.
             final Attempt attempt = current == null ? new Attempt(id, 0, host.newFuture()) : current;
             current = attempt;
-            hasWarned = false;
-            onProgress();
+            requestOffset = offset;
+            hasStalled = false;
             final CompletableFuture<Void> comparison = new CompletableFuture<>();
             compared = comparison;
             final Runner runner = host.settings.runner("snapshot");
@@ -178,10 +202,14 @@ final class SnapshotWriter {
                 if (!closed) {
                     monitor.onSnapshotEnded(failure);
                 }
+                if (failure == null) {
+                    hold.onWritten(System.nanoTime());
+                }
                 hold.onWriting(false, System.nanoTime());
                 schedule.onEnded(failure == null, System.nanoTime());
                 current = null;
                 thread = null;
+                writing = null;
             }
         }
         if (failure == null) {
@@ -198,7 +226,11 @@ final class SnapshotWriter {
     }
 
     private void write(SnapshotTask task, CompletableFuture<Void> comparison) {
-        final SnapshotUpload upload = new SnapshotUpload(host, this::checkProgress);
+        synchronized (this) {
+            writing = task;
+        }
+        final SnapshotUpload upload =
+                new SnapshotUpload(host, this::checkRunning, () -> hold.onProgress(System.nanoTime()));
         try {
             final UUID topicId;
             try (task) {
@@ -206,29 +238,31 @@ final class SnapshotWriter {
                 comparison.join();
                 topicId = upload.write(task);
             }
+            if (spare != null) {
+                upload.verify(task, spare);
+            }
             upload.complete(task, topicId);
         } catch (IOException e) {
             throw new CompletionException(e);
         }
     }
 
-    private synchronized void checkProgress() {
+    private synchronized void checkRunning() {
         if (rejection != null) {
             throw rejection;
         }
-        onProgress();
     }
 
     /** Lets the snapshot in progress be written, because its results agree with the log's, or else fails it. */
     void onCompared(@Nullable Exception failure) {
-        final CompletableFuture<Void> awaited;
+        final CompletableFuture<Void> comparison;
         synchronized (this) {
-            awaited = compared;
+            comparison = compared;
         }
         if (failure == null) {
-            awaited.complete(null);
+            comparison.complete(null);
         } else {
-            awaited.completeExceptionally(failure);
+            comparison.completeExceptionally(failure);
         }
     }
 
@@ -240,20 +274,21 @@ final class SnapshotWriter {
     @Nullable
     Thread close(TidemarkException reason) {
         final Attempt[] open;
-        final Thread writing;
+        final Thread running;
         synchronized (this) {
             rejection = reason;
             open = new Attempt[] {current, next};
             current = null;
             next = null;
-            writing = thread;
+            running = thread;
         }
         onCompared(reason);
+        awaited.close(reason);
         for (Attempt attempt : open) {
             if (attempt != null) {
                 Persistently.fail(attempt.future, reason);
             }
         }
-        return writing;
+        return running;
     }
 }

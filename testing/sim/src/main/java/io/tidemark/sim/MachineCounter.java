@@ -16,6 +16,7 @@ final class MachineCounter implements StateMachine<byte[], byte[]> {
     boolean deviates;
 
     boolean breaksSnapshot;
+    boolean emptiesSnapshot;
 
     private int version;
     private long value;
@@ -68,7 +69,7 @@ final class MachineCounter implements StateMachine<byte[], byte[]> {
                 .putLong(value)
                 .putLong(digest)
                 .array();
-        int length = breaksSnapshot ? Long.BYTES : bytes.length;
+        int length = emptiesSnapshot ? 0 : breaksSnapshot ? Long.BYTES : bytes.length;
         return out -> out.write(bytes, 0, length);
     }
 

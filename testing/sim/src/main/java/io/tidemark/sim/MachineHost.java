@@ -57,6 +57,9 @@ final class MachineHost extends SimProcess implements Replica.Events {
 
     private static final long LAG_MAX_NS = 30 * Scenario.SECOND_NS;
 
+    /** How long a snapshot may make no progress. */
+    private static final long SILENCE_NS = 5 * Scenario.SECOND_NS;
+
     final MachineCounter counter;
 
     /** How many records the application applies in a step. */
@@ -114,7 +117,7 @@ final class MachineHost extends SimProcess implements Replica.Events {
         counter = new MachineCounter(rules, workload.deployedVersion);
         replica = new Replica(counter, id, LIMITS, this);
         election = new Election(id, LEASE_NS, nowNs());
-        hold = new Hold(id, nowNs());
+        hold = new Hold(id, SILENCE_NS, nowNs());
         clock = new HostClock(nowNs());
         schedule = new SnapshotSchedule(id, nowNs());
         snapshots = new MachineSnapshots(this, workload, client);
@@ -306,7 +309,14 @@ final class MachineHost extends SimProcess implements Replica.Events {
         }
     }
 
+    void onSnapshotProgress() {
+        hold.onProgress(nowNs());
+    }
+
     void onSnapshotEnded(boolean isComplete) {
+        if (isComplete) {
+            hold.onWritten(nowNs());
+        }
         hold.onWriting(false, nowNs());
         schedule.onEnded(isComplete, nowNs());
     }
@@ -422,8 +432,9 @@ final class MachineHost extends SimProcess implements Replica.Events {
         // Without an earlier snapshot, a host would stop.
         counter.breaksSnapshot =
                 defect == Defect.UNREADABLE && replica.snapshots().lastOffset() >= 0;
-        snapshots.startWriting(capture.get(), defect);
+        counter.emptiesSnapshot = defect == Defect.EMPTY && counter.value() > 0;
         hold.onWriting(true, nowNs());
+        snapshots.startWriting(capture.get(), defect);
     }
 
     @Override

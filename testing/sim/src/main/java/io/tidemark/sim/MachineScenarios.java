@@ -75,6 +75,26 @@ final class MachineScenarios {
         counter.finish();
     }
 
+    void shouldTrimAlthoughASnapshotHangs(Scenario scenario) {
+        MachineWorkload counter = new MachineWorkload(scenario.cluster, 1);
+        MachineHost leader = counter.awaitLeader();
+        counter.defects.add(Defect.HUNG);
+        for (int i = 0; i < 30; i++) {
+            leader.submit(counter.rules.start(Records.NO_TERM), null);
+            scenario.runFor(SECOND_NS);
+        }
+        Scenario.demand("S-10", scenario.hasReached("state machine topics trimmed"), "other hosts trim the log");
+        counter.finish();
+    }
+
+    void shouldKeepTheLogOfEmptySnapshots(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        snapshot(scenario, counter, Defect.EMPTY);
+        snapshot(scenario, counter, Defect.EMPTY);
+        counter.finish();
+        assertTrue(scenario.hasReached("empty snapshot rejected"));
+    }
+
     void shouldRestoreThePreviousSnapshotIfTheNewestIsUnreadable(Scenario scenario) {
         MachineWorkload counter = start(scenario);
         snapshot(scenario, counter, Defect.NONE);

@@ -14,7 +14,6 @@ import io.tidemark.statemachine.core.SnapshotScan;
 import io.tidemark.statemachine.core.SnapshotTask;
 import io.tidemark.statemachine.core.StoredSnapshot;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -37,7 +36,11 @@ final class MachineSnapshots {
         /** The application writes bytes that it cannot restore. */
         UNREADABLE,
         /** Writing takes longer than a lease and than other hosts wait for a writer. */
-        SLOW
+        SLOW,
+        /** Writing makes no progress for a minute. */
+        HUNG,
+        /** The application writes nothing. */
+        EMPTY
     }
 
     private final MachineHost host;
@@ -49,6 +52,7 @@ final class MachineSnapshots {
     private final Deque<byte[]> unsent = new ArrayDeque<>();
     private @Nullable SnapshotTask writing;
     private boolean isCompared;
+    private boolean isHung;
     private long notBeforeNs;
     private int inFlight;
     private long failedAtLogStart = -1;
@@ -113,8 +117,11 @@ final class MachineSnapshots {
     void startWriting(SnapshotTask task, Defect defect) {
         try (task) {
             task.write(CHUNK_BYTES, unsent::add);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            task.writeManifest(unsent::add);
+        } catch (IOException rejected) {
+            workload.reached("empty snapshot rejected");
+            end(false);
+            return;
         }
         if (defect == Defect.LOST_MANIFEST) {
             unsent.removeLast();
@@ -126,7 +133,8 @@ final class MachineSnapshots {
         }
         writing = task;
         isCompared = false;
-        notBeforeNs = host.nowNs() + (defect == Defect.SLOW ? 12 * Scenario.SECOND_NS : 0);
+        isHung = defect == Defect.HUNG;
+        notBeforeNs = host.nowNs() + (isHung ? 60 : defect == Defect.SLOW ? 12 : 0) * Scenario.SECOND_NS;
     }
 
     /** Gives up a snapshot whose results can no longer be compared. */
@@ -154,8 +162,11 @@ final class MachineSnapshots {
             }
             isCompared = results.isComparedBelow(task.offset());
         } else if (host.nowNs() - notBeforeNs < 0) {
-            return;
+            if (!isHung) {
+                host.onSnapshotProgress();
+            }
         } else if (!unsent.isEmpty()) {
+            host.onSnapshotProgress();
             inFlight++;
             host.append(SNAPSHOTS, unsent.remove(), offset -> inFlight--);
         } else if (inFlight == 0) {

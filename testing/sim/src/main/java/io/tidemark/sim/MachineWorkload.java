@@ -75,9 +75,10 @@ final class MachineWorkload {
         MachineWorkload workload = new MachineWorkload(cluster, random.nextInt(5, 40));
         // One unreadable snapshot at most: the log is kept only for the two newest.
         int unreadable = random.nextInt(1, 6);
-        List<Defect> others = List.of(Defect.LOST_MANIFEST, Defect.FLIPPED_BIT, Defect.FLIPPED_BIT, Defect.SLOW);
+        List<Defect> others = List.of(
+                Defect.LOST_MANIFEST, Defect.FLIPPED_BIT, Defect.FLIPPED_BIT, Defect.SLOW, Defect.HUNG, Defect.EMPTY);
         for (int i = 0; i < 20; i++) {
-            int choice = random.nextInt(4 * others.size());
+            int choice = random.nextInt(3 * others.size());
             workload.defects.add(
                     i == unreadable ? Defect.UNREADABLE : choice < others.size() ? others.get(choice) : Defect.NONE);
         }

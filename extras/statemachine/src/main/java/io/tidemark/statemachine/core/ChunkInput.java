@@ -16,6 +16,7 @@ final class ChunkInput extends InputStream {
     private long chunks;
     private long size;
     private boolean verified;
+    private long reads;
 
     ChunkInput(StoredSnapshot snapshot, Supplier<byte[]> records) {
         this.snapshot = snapshot;
@@ -24,12 +25,14 @@ final class ChunkInput extends InputStream {
 
     @Override
     public int read() throws IOException {
+        reads++;
         return fill() ? Byte.toUnsignedInt(chunk.get()) : -1;
     }
 
     @Override
     public int read(byte[] bytes, int from, int length) throws IOException {
         Objects.checkFromIndexSize(from, length, bytes.length);
+        reads++;
         if (length == 0) {
             return 0;
         }
@@ -43,7 +46,13 @@ final class ChunkInput extends InputStream {
 
     @Override
     public int available() {
+        reads++;
         return (int) Math.min(Integer.MAX_VALUE, snapshot.size() - size + chunk.remaining());
+    }
+
+    /** Returns how often the stream was used. */
+    long reads() {
+        return reads;
     }
 
     /** Reads what the application left unread, so that the checksum is verified. */

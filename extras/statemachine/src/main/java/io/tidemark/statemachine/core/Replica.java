@@ -1,6 +1,7 @@
 package io.tidemark.statemachine.core;
 
 import io.tidemark.statemachine.RequestId;
+import io.tidemark.statemachine.Snapshot;
 import io.tidemark.statemachine.StateMachine;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInput;
@@ -34,6 +35,9 @@ public final class Replica {
     private long nextOffset;
     private long timeMs;
     private boolean restoring;
+
+    /** Whether the machine ignored the stream of its last restore, which shows that its snapshots need no bytes. */
+    private boolean isStateless;
 
     /** The restored snapshot, until its request has been found in the log. */
     private @Nullable StoredSnapshot restored;
@@ -291,16 +295,19 @@ public final class Replica {
         snapshots.onRequest(offset);
         results.onSnapshotRequest(offset);
         if (writer == host) {
-            events.onSnapshotRequest(
-                    id,
-                    () -> new SnapshotTask(
-                            id,
-                            offset,
-                            version,
-                            snapshots.lastComplete(),
-                            state(),
-                            Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")));
+            events.onSnapshotRequest(id, () -> capture(id, offset));
         }
+    }
+
+    private SnapshotTask capture(long id, long offset) {
+        final byte[] state = state();
+        final Snapshot view = Objects.requireNonNull(machine.snapshot(), "snapshot() returned null");
+        final SnapshotTask task = new SnapshotTask(id, offset, version, snapshots.lastComplete(), state, view);
+        // The time is 0 until the first command.
+        if (isStateless || timeMs == 0) {
+            task.allowEmpty();
+        }
+        return task;
     }
 
     /** Returns the outcome of a command of this host that a restored snapshot covers, or else null. */
@@ -385,7 +392,9 @@ public final class Replica {
         setVersion(snapshot.version());
         readState(new DataInputStream(chunks), snapshot.offset());
         results.onRestored(snapshot.offset());
+        final long reads = chunks.reads();
         machine.restore(chunks);
+        isStateless = chunks.reads() == reads;
         chunks.finish();
         restoring = false;
         nextOffset = snapshot.offset();

@@ -1,16 +1,21 @@
 package io.tidemark.statemachine.core;
 
 import io.tidemark.statemachine.Snapshot;
+import io.tidemark.statemachine.StateMachine;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** Turns one captured state into chunks and a manifest, and says what may be trimmed once they have been read back. */
 public final class SnapshotTask implements AutoCloseable {
+    /** The only view that may always write nothing. */
+    public static final Snapshot EMPTY = out -> {};
+
     private static final int CHUNK_BYTES_MIN = 64;
 
     private final long id;
@@ -19,6 +24,12 @@ public final class SnapshotTask implements AutoCloseable {
     private final Trim previous;
     private final byte[] replicaState;
     private final Snapshot view;
+    private boolean mayBeEmpty;
+    private long size;
+    private long checksum;
+
+    /** Set by the writing thread, and cleared by the one that watches it. */
+    private volatile boolean hasWritten;
 
     /**
      * The offsets below which the two topics may be deleted.
@@ -28,6 +39,7 @@ public final class SnapshotTask implements AutoCloseable {
      */
     public record Trim(long commands, long snapshots) {}
 
+    @SuppressWarnings("ReferenceEquality")
     SnapshotTask(long id, long offset, int version, Trim previous, byte[] replicaState, Snapshot view) {
         this.id = id;
         this.offset = offset;
@@ -35,6 +47,12 @@ public final class SnapshotTask implements AutoCloseable {
         this.previous = previous;
         this.replicaState = replicaState;
         this.view = view;
+        this.mayBeEmpty = view == EMPTY;
+    }
+
+    /** Accepts an empty view, because the machine is known to have no state. */
+    void allowEmpty() {
+        mayBeEmpty = true;
     }
 
     /** Returns the offset of the snapshot's request in the commands topic. */
@@ -48,7 +66,7 @@ public final class SnapshotTask implements AutoCloseable {
     }
 
     /**
-     * Passes the records for the snapshots topic to a sink, which must append them in order. Call it once.
+     * Passes the chunks for the snapshots topic to a sink, which must append them in order. Call it once.
      *
      * @param sink returns false for a record that is too large, and then gets smaller ones
      */
@@ -56,12 +74,46 @@ public final class SnapshotTask implements AutoCloseable {
         final ChunkOutput out = new ChunkOutput(chunkBytes, sink);
         out.write(replicaState);
         view.writeTo(out);
+        if (out.size + out.buffer.position() == replicaState.length && !mayBeEmpty) {
+            throw new IOException("the snapshot is empty although commands were applied, so it is not stored and"
+                    + " nothing is trimmed: offset=" + offset + "; flush the streams that writeTo wraps around its"
+                    + " argument, or return Snapshot.empty() from snapshot() if the state is empty");
+        }
         out.emit();
-        final long checksum = SnapshotScan.seal(out.crc, offset, version);
+        size = out.size;
+        checksum = SnapshotScan.seal(out.crc, offset, version);
+    }
+
+    /** Returns whether the application has written a byte since the last call. Any thread may ask. */
+    public boolean pollProgress() {
+        final boolean result = hasWritten;
+        if (result) {
+            hasWritten = false;
+        }
+        return result;
+    }
+
+    /**
+     * Restores the chunks that {@link #write} has passed on into a spare machine, as a new host would.
+     *
+     * @param records supplies the values of the snapshots topic in order, from the snapshot's first chunk
+     */
+    public void restoreInto(StateMachine<?, ?> spare, Supplier<byte[]> records) throws IOException {
+        final ChunkInput chunks = new ChunkInput(new StoredSnapshot(id, offset, -1, size, checksum, version), records);
+        chunks.skipNBytes(replicaState.length);
+        if (version != 0) {
+            spare.onLogicVersion(version);
+        }
+        spare.restore(chunks);
+        chunks.finish();
+    }
+
+    /** Passes on the record that follows the chunks. Once it is stored, hosts restore this snapshot. */
+    public void writeManifest(Predicate<byte[]> sink) throws IOException {
         // An earlier release must not restore a state past an upgrade, which it would then ignore.
         final byte[] manifest = version == 0
-                ? Records.of(Records.Type.MANIFEST, id, offset, out.size, checksum)
-                : Records.of(Records.Type.VERSIONED_MANIFEST, id, offset, out.size, checksum, version);
+                ? Records.of(Records.Type.MANIFEST, id, offset, size, checksum)
+                : Records.of(Records.Type.VERSIONED_MANIFEST, id, offset, size, checksum, version);
         if (!sink.test(manifest)) {
             throw tooLarge();
         }
@@ -118,6 +170,7 @@ public final class SnapshotTask implements AutoCloseable {
                 emit();
             }
             buffer.put((byte) value);
+            onWritten();
         }
 
         @Override
@@ -130,6 +183,14 @@ public final class SnapshotTask implements AutoCloseable {
                 final int count = Math.min(length - done, buffer.remaining());
                 buffer.put(bytes, from + done, count);
                 done += count;
+                onWritten();
+            }
+        }
+
+        /** Reads first, which costs no fence for each byte. */
+        private void onWritten() {
+            if (!hasWritten) {
+                hasWritten = true;
             }
         }
 

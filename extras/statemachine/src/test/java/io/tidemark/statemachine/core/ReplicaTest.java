@@ -96,6 +96,7 @@ class ReplicaTest {
         host.append(Records.snapshotRequest(HOST, id));
         final List<byte[]> records = new ArrayList<>();
         host.task.write(50, records::add);
+        host.task.writeManifest(records::add);
         return records;
     }
 
@@ -277,9 +278,31 @@ class ReplicaTest {
     }
 
     @Test
+    void shouldHoldOnlyWhileASnapshotMakesProgressAndLearnFromASlowOne() {
+        final Hold hold = new Hold(HOST, 30 * SECOND, 0);
+        hold.onWriting(true, 0);
+        hold.onProgress(29 * SECOND);
+        assertNotNull(hold.poll(58 * SECOND));
+        assertNull(hold.poll(59 * SECOND));
+        hold.onProgress(69 * SECOND);
+        assertNotNull(hold.poll(69 * SECOND));
+        for (long second = 70; second <= 1000; second++) {
+            hold.onProgress(second * SECOND);
+            assertEquals(second >= 900, hold.isStalled(second * SECOND));
+        }
+        hold.onWritten(1000 * SECOND);
+
+        hold.onWriting(true, 2000 * SECOND);
+        assertFalse(hold.isStalled(2079 * SECOND));
+        assertTrue(hold.isStalled(2080 * SECOND));
+        hold.onProgress(3500 * SECOND);
+        assertFalse(hold.isStalled(3500 * SECOND));
+    }
+
+    @Test
     void shouldPostponeSnapshotsForALimitedTimeWhileAHostIsBehind() {
-        final Hold slow = new Hold(2, 0);
-        final Hold leader = new Hold(HOST, 0);
+        final Hold slow = new Hold(2, SECOND, 0);
+        final Hold leader = new Hold(HOST, SECOND, 0);
         assertNull(slow.poll(0));
         slow.onFellBehind(0);
         assertEquals(1, Records.fields(slow.poll(0)).getLong(22));
