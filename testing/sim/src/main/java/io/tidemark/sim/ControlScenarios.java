@@ -18,7 +18,12 @@ final class ControlScenarios {
     void shouldHandOverAllPartitionsBeforeDeregistering(Scenario scenario) {
         SimBroker a = scenario.leader();
         scenario.commit(5);
+        SimCoordination controller = scenario.process(scenario.controller()).coordination;
+        controller.holdRecords();
         a.beginClose(() -> scenario.cluster.oracle().onDied(a));
+        scenario.runFor(SECOND_NS / 4);
+        Scenario.demand("C-06", scenario.isRegistered(a), "it waits for the election: " + scenario.record());
+        controller.releaseCommits();
         scenario.stepUntil("the end of the registration of A", () -> !scenario.isRegistered(a));
         Scenario.demand("C-06", scenario.leader() != a, "another one leads: " + scenario.record());
         Scenario.demand("C-06", !scenario.isInSync(a), "no ISR has it: " + scenario.record());
