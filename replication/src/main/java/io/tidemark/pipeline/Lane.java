@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Failures.</b> A log failure fences only its partition. A mapped-memory fault fences every log used in the
  * current batch of work. A request that fails before any change affects no other request. Any other failed allocation
- * restarts the lane ({@link LaneRestart}). Any other exception is a bug and fences the lane permanently: pending and
- * later requests fail with INTERNAL, and the conductor is notified.
+ * restarts the lane ({@link LaneRestart}). A coordinator contains its own exceptions. Any other exception is a bug and
+ * fences the lane permanently: pending and later requests fail with INTERNAL, and the conductor is notified.
  */
 final class Lane {
     private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
@@ -57,6 +57,7 @@ final class Lane {
 
     final LoadScheduler loads;
     final Rejections rejections;
+    final LaneFaults faults;
 
     private final LaneContext context;
     private final LaneRing ring;
@@ -65,7 +66,6 @@ final class Lane {
     private final PartitionMap<ServedPartition> served = new PartitionMap<>();
     private final Long2ObjectHashMap<InboundConnection> connections = new Long2ObjectHashMap<>();
     private final ArrayList<InboundConnection> toFlush = new ArrayList<>();
-    private final LaneFaults faults;
     private final FullLogs fullLogs;
     private final LaneRestart restart;
     private final LaneFence fence;

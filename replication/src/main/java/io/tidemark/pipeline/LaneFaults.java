@@ -7,6 +7,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +22,8 @@ final class LaneFaults implements PartitionFaults {
     private final ConductorProxy conductor;
 
     private final LaneCounters counters;
+    private @Nullable RuntimeException serviceFailure;
+    private long serviceFailures;
 
     LaneFaults(ConductorProxy conductor, LaneCounters counters) {
         this.conductor = conductor;
@@ -129,6 +132,24 @@ final class LaneFaults implements PartitionFaults {
                     partition.highWatermark,
                     StoreRollback.REPAIR);
         }
+    }
+
+    /** Logs only when the count doubles, because the client repeats its request. */
+    void onServiceFailure(LanePartition partition, RuntimeException cause) {
+        serviceFailure = cause;
+        if (Long.bitCount(++serviceFailures) == 1) {
+            LOG.error(
+                    "The coordinator of {} failed because of a bug, and continues from its log: times={}; its clients"
+                            + " retry, and other partitions are not affected; report this error",
+                    partition.log.partition(),
+                    serviceFailures,
+                    cause);
+        }
+    }
+
+    @Nullable
+    RuntimeException serviceFailure() {
+        return serviceFailure;
     }
 
     void forgetTouched() {

@@ -144,4 +144,9 @@ record LaneLedReplica(
     public @Nullable String append(DirectBuffer batch, int length) {
         return lane.appendInternal(partition, batch, length);
     }
+
+    @Override
+    public void onServiceFailure(RuntimeException cause) {
+        faults.onServiceFailure(partition, cause);
+    }
 }

@@ -69,6 +69,12 @@ public final class LaneView {
         return lane == null ? null : lane.fenceCause();
     }
 
+    /** Returns the last exception that the lane's service has contained, or null. */
+    public static @Nullable Throwable serviceFailure(LaneAgent agent) {
+        Lane lane = agent.lane();
+        return lane == null ? null : lane.faults.serviceFailure();
+    }
+
     /** Returns whether the lease allows the roles of an incarnation to acknowledge writes. */
     public static boolean hasLease(LaneAgent agent, long incarnation) {
         return agent.lease().isValid().test(incarnation);

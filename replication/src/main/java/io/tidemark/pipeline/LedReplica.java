@@ -60,4 +60,7 @@ public interface LedReplica {
     /** Appends a batch as for acks ALL. It must have its base offset and epoch. Returns why that failed, or null. */
     @Nullable
     String append(DirectBuffer batch, int length);
+
+    /** Reports a bug in the service, which has contained it to this partition. */
+    void onServiceFailure(RuntimeException cause);
 }

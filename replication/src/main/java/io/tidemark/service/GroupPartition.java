@@ -120,10 +120,10 @@ final class GroupPartition {
                 coordinator.handle(exchange.request, reply -> hold(exchange, reply), nowMs());
             }
             exchange.dropAssignments();
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError | RuntimeException e) {
             if (exchange.isRead()) {
-                warnings.onAllocationFailed(number(), e);
-                send(exchange, GroupExchange.OUT_OF_MEMORY);
+                report(e);
+                send(exchange, replyAfter(e));
             } else {
                 reload(e);
             }
@@ -131,16 +131,33 @@ final class GroupPartition {
     }
 
     /** A change may be half done, so the groups are loaded again as after a failover. */
-    private void reload(OutOfMemoryError cause) {
+    private void reload(Throwable cause) {
         coordinator.close();
         transactions.close();
         coordinator = coordinator.successor();
         transactions = new PartitionTransactions(shared, replica, log, this::nowMs);
         log.rewind();
-        loading = GroupExchange.OUT_OF_MEMORY;
+        loading = replyAfter(cause);
         loadAtNs = clock.getAsLong() + LOAD_RETRY_NS;
-        failOpen(GroupExchange.OUT_OF_MEMORY);
-        warnings.onAllocationFailed(number(), cause);
+        failOpen(loading);
+        report(cause);
+    }
+
+    private GroupReply replyAfter(Throwable failure) {
+        return failure instanceof OutOfMemoryError
+                ? GroupExchange.OUT_OF_MEMORY
+                : error(
+                        ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                        "the coordinator failed, and the outcome is unknown; see the broker's log");
+    }
+
+    /** A bug must not fail the lane. The request that triggers it would reach each next coordinator too. */
+    private void report(Throwable failure) {
+        if (failure instanceof OutOfMemoryError memory) {
+            warnings.onAllocationFailed(number(), memory);
+        } else {
+            replica.onServiceFailure((RuntimeException) failure);
+        }
     }
 
     private void hold(GroupExchange exchange, GroupReply reply) {
@@ -168,7 +185,11 @@ final class GroupPartition {
     /** A coordinator that is loading finds the marker in the log. */
     void onMarker(TransactionMarker marker) {
         if (loading == null && isLeading()) {
-            coordinator.onMarker(marker.producerId(), marker.commits(), nowMs());
+            try {
+                coordinator.onMarker(marker.producerId(), marker.commits(), nowMs());
+            } catch (RuntimeException e) {
+                reload(e);
+            }
         }
     }
 
@@ -224,7 +245,7 @@ final class GroupPartition {
     void onTime(long nowNs) {
         try {
             runTimers(nowNs);
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError | RuntimeException e) {
             reload(e);
         }
     }

@@ -12,12 +12,17 @@ import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.sbe.AdminReplyDecoder;
 import io.tidemark.wire.sbe.BarrierReplyDecoder;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
+import io.tidemark.wire.sbe.GroupReplyDecoder;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import io.tidemark.wire.sbe.MetadataReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
@@ -33,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A minimal wire protocol client with one connection. */
 final class LaneClient implements ConnectionHandler {
-    /** The reply to a produce, consume, offsets or barrier request. */
+    /** The reply to a produce, consume, offsets, barrier or group request. */
     record Reply(
             ErrorCode code,
             long first,
@@ -189,6 +194,14 @@ final class LaneClient implements ConnectionHandler {
         return id;
     }
 
+    long group(GroupRequest request) {
+        long id = ++correlationId;
+        GroupCodec.encode(writer, id, request);
+        connection().send(writer.buffer(), 0, writer.length());
+        connection().flush();
+        return id;
+    }
+
     void metadata(String... topics) {
         var request = writer.metadataRequest().correlationId(++correlationId);
         var group = request.topicsCount(topics.length);
@@ -267,6 +280,13 @@ final class LaneClient implements ConnectionHandler {
                 BarrierReplyDecoder reply = reader.barrierReply(frame.buffer(), at, length);
                 ErrorCode code = ErrorCode.of(reply.code());
                 put(reply.correlationId(), new Reply(code, -1, reply.endOffset(), -1, -1, List.of(), List.of()));
+            }
+            case GroupReplyDecoder.TEMPLATE_ID -> {
+                GroupReplyDecoder encoded = reader.groupReply(frame.buffer(), at, length);
+                GroupReply reply = GroupCodec.decode(encoded);
+                List<Long> offsets =
+                        reply.offsets().stream().map(GroupOffset::offset).toList();
+                put(encoded.correlationId(), new Reply(reply.code(), -1, -1, -1, -1, List.of(), offsets));
             }
             case AdminReplyDecoder.TEMPLATE_ID, MetadataReplyDecoder.TEMPLATE_ID -> {
                 // The kind is all that tests look at.

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,7 @@ final class LaneNode {
     boolean syncs = true;
 
     Executor loaders = Runnable::run;
+    EpochClock wallClock = () -> 0;
 
     Function<Path, Log> opener = directory -> Log.openSingleWriter(directory, LogConfig.defaults());
 
@@ -134,7 +136,7 @@ final class LaneNode {
                 counters,
                 new ConnectionHandoff(1),
                 throttle,
-                () -> 0,
+                () -> wallClock.time(),
                 GROUPS,
                 BrokerSecurity.none());
     }

@@ -59,6 +59,10 @@ final class FailureRules {
             if (cause != null) {
                 onFailed(broker, lane.roleName() + " failed", cause);
             }
+            Throwable contained = LaneView.serviceFailure(lane);
+            if (contained != null) {
+                require(broker, "a coordinator of " + lane.roleName() + " failed", contained);
+            }
             LaneView.forEachFailed(lane, (partition, log) -> {
                 Long end = failed.putIfAbsent(log, log.logEndOffset());
                 if (end == null && !hasRotted(broker, partition)) {
