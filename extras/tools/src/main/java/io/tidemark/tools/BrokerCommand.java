@@ -9,6 +9,7 @@ import io.tidemark.text.Spelling;
 import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.TextFiles;
+import io.tidemark.tools.cli.UnusedSecurity;
 import io.tidemark.tools.metadata.LocalMoveRequest;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.ParentWatch;
@@ -20,7 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -182,13 +183,16 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
         Properties file = TextFiles.properties(config, "--config");
         Properties overrides = overrides();
         ConfigKeys.read(overrides).forEach(this::rejectLiteralSecret);
-        Set<String> given = new TreeSet<>(ConfigKeys.read(file).keySet());
-        given.addAll(ConfigKeys.read(overrides).keySet());
+        Map<String, String> values = new TreeMap<>(ConfigKeys.read(file));
+        values.putAll(ConfigKeys.read(overrides));
+        Set<String> given = values.keySet();
         requireSet(given, "--id", "broker.id", "node.id");
         requireSet(given, "--data", "data.directory", "log.dirs", "log.dir");
         // For a KRaft file, BrokerConfig explains what is missing.
         requireSet(given, "--coordination", "coordination", "zookeeper.connect", "process.roles");
-        return BrokerConfig.from(file, overrides);
+        BrokerConfig checked = BrokerConfig.from(file, overrides);
+        new UnusedSecurity(err()).checkBroker(values, checked.security(), environment());
+        return checked;
     }
 
     private void rejectLiteralSecret(String key, String value) {

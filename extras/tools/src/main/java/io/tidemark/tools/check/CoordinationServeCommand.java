@@ -56,7 +56,7 @@ final class CoordinationServeCommand extends Subcommand implements Callable<Inte
         CoordinationServer.Config config = new CoordinationServer.Config(
                 id,
                 data.resolve("coordination"),
-                security.security(),
+                security.forMembers(err()),
                 SESSION_TTL,
                 "tidemark-member",
                 failure::complete,

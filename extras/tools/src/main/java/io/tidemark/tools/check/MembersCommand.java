@@ -8,6 +8,7 @@ import io.tidemark.tools.cli.CommandGroup;
 import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.UnitOptions;
+import io.tidemark.tools.cli.UnusedSecurity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -75,8 +76,16 @@ final class MembersCommand extends CommandGroup {
             }
             CoordinationConfig.Builder config =
                     CoordinationConfig.builder().clientName("members").operationTimeout(Duration.ofSeconds(timeoutS));
+            if (this instanceof ListMembers) {
+                new UnusedSecurity(err())
+                        .warn(
+                                security.given().stream()
+                                        .filter("--credentials-file"::equals)
+                                        .toList(),
+                                "listing the members needs no login; 'tidemark coordination check' tests credentials");
+            }
             CoordinationMembers members = Coordinations.members(
-                    uri, security.security().applyTo(config).build());
+                    uri, security.forMembers(err()).applyTo(config).build());
             change(members);
             List<EnsembleMember> all = members.list();
             for (EnsembleMember member : all) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
@@ -24,6 +25,10 @@ public final class ClusterOptions {
     private static final String DEFAULT_BROKERS = "localhost:9092";
     private static final List<String> ADDRESS_KEYS =
             List.of("bootstrap.servers", "metadata.broker.list", "broker.list", "zookeeper.connect");
+
+    /** Every source of the address can hold either kind. A broker's address may start with Kafka's protocol. */
+    private static final Pattern COORDINATION_URI =
+            Pattern.compile("local:|(?i)(?!\\s*(SASL_)?(PLAINTEXT|SSL)://)[^,]*://");
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
@@ -74,17 +79,24 @@ public final class ClusterOptions {
     }
 
     private Client connect(Properties settings) {
+        Map<String, String> file = ConfigKeys.read(settings);
         security.settings().forEach((name, value) -> settings.setProperty("coordination." + name, value));
-        ClientConfig config = ClientConfig.from(settings);
-        String given = target.brokers != null ? target.brokers : target.coordination;
-        if (given != null) {
-            return Client.connect(given, config);
-        }
         Subcommand.Root root =
                 (Subcommand.Root) Objects.requireNonNull(command).root().userObject();
-        Fallback fallback = fallback(root.environment(), settings);
+        ClientConfig config = ClientConfig.from(settings);
+        String given = target.brokers != null ? target.brokers : target.coordination;
+        Fallback fallback = given == null ? fallback(root.environment(), settings) : null;
+        String address = fallback == null ? Objects.requireNonNull(given) : fallback.address();
+        UnusedSecurity unused = new UnusedSecurity(root.terminal().err());
+        if (!COORDINATION_URI.matcher(address).lookingAt()) {
+            unused.checkWithoutCoordination(security.given(), file, config.security());
+        }
+        unused.checkClient(file, config.security(), root.environment());
+        if (fallback == null) {
+            return Client.connect(address, config);
+        }
         try {
-            return Client.connect(fallback.address(), config);
+            return Client.connect(address, config);
         } catch (TidemarkException | IllegalArgumentException failed) {
             throw new CommandFailure(failed.getMessage() + " (" + fallback.origin() + ")", failed);
         }

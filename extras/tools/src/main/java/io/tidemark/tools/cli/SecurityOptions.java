@@ -1,16 +1,25 @@
 package io.tidemark.tools.cli;
 
 import io.tidemark.coordination.CoordinationSecurity;
+import java.io.PrintStream;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * Credentials and TLS options for the coordination service. Secrets are passed in files, because other users of the
  * machine can read a command line.
  */
 public final class SecurityOptions {
+    @Spec
+    private @Nullable CommandSpec spec;
+
     @Option(
             names = "--credentials-file",
             paramLabel = "FILE",
@@ -18,7 +27,7 @@ public final class SecurityOptions {
                     + "password.file=PATH, and method=password or method=sasl.")
     private @Nullable String credentials;
 
-    @Option(names = "--tls", description = "Encrypt the connections to the coordination service.")
+    @Option(names = "--tls", description = "Encrypt the connections to the coordination service, not those to brokers.")
     private boolean tls;
 
     @Option(
@@ -31,7 +40,10 @@ public final class SecurityOptions {
     @Option(names = "--tls-trust-password-file", paramLabel = "FILE", description = "Password file for --tls-trust.")
     private @Nullable String trustPassword;
 
-    @Option(names = "--tls-key", paramLabel = "FILE", description = "Client key and certificate, .pem or .p12.")
+    @Option(
+            names = "--tls-key",
+            paramLabel = "FILE",
+            description = "Client key and certificate for the coordination service, .pem or .p12.")
     private @Nullable String key;
 
     @Option(names = "--tls-key-password-file", paramLabel = "FILE", description = "Password file for --tls-key.")
@@ -53,6 +65,24 @@ public final class SecurityOptions {
         put(settings, "tls.key.password.file", keyPassword);
         put(settings, "tls.verify.hostname", anyHost ? "false" : null);
         return settings;
+    }
+
+    /** Returns the names of the options that the command line has. */
+    public List<String> given() {
+        CommandSpec own = Objects.requireNonNull(spec);
+        return own.options().stream()
+                .filter(option -> !option.originalStringValues().isEmpty())
+                .map(OptionSpec::longestName)
+                .toList();
+    }
+
+    /** Like {@link #security()}, for an embedded ZooKeeper. Warns of the option that it cannot apply. */
+    public CoordinationSecurity forMembers(PrintStream err) {
+        new UnusedSecurity(err)
+                .warn(
+                        anyHost ? List.of("--tls-any-host") : List.of(),
+                        "an embedded ZooKeeper always verifies host names; use a name from each certificate");
+        return security();
     }
 
     private static void put(Map<String, String> settings, String name, @Nullable String value) {

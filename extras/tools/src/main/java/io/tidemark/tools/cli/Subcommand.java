@@ -29,6 +29,10 @@ public abstract class Subcommand {
         return ((Root) spec().root().userObject()).terminal();
     }
 
+    protected final Map<String, String> environment() {
+        return ((Root) spec().root().userObject()).environment();
+    }
+
     protected final PrintStream out() {
         return terminal().out();
     }

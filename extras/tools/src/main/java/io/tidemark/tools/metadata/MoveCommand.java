@@ -8,6 +8,7 @@ import io.tidemark.migration.MetadataSnapshot;
 import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationOptions;
 import io.tidemark.tools.cli.Subcommand;
+import io.tidemark.tools.cli.UnusedSecurity;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -74,6 +75,8 @@ final class MoveCommand extends Subcommand implements Runnable {
     }
 
     private void askBroker(MigrationOptions options) {
+        new UnusedSecurity(err())
+                .warn(from.given(), "a local: store has no credentials or TLS; use the --to-* options");
         terminal().err().println("asking the broker that has " + from.uri() + " open; its log shows the progress");
         new LocalMoveRequest(LocalUri.directory(Coordinations.parse(from.uri())))
                 .send(to.uri(), to.settings(), options.dryRun());
@@ -101,6 +104,7 @@ final class MoveCommand extends Subcommand implements Runnable {
     }
 
     private void abort(MigrationOptions options) {
+        new UnusedSecurity(err()).warn(to.given(), "--abort connects only to --from; use the --from-* options");
         try (MetadataStore source = from.open()) {
             String done = options.dryRun() ? "dry run: would abort the move" : "aborted the move";
             out().println((MetadataMigration.abortLiveMove(source, options) ? done : "no move is in progress")

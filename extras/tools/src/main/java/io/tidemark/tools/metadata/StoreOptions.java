@@ -5,6 +5,7 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.migration.MetadataStore;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -80,6 +81,14 @@ final class StoreOptions {
             }
         });
         return settings;
+    }
+
+    /** Returns the names of the security options that the command line has. */
+    List<String> given() {
+        return bySetting.values().stream()
+                .filter(option -> !option.originalStringValues().isEmpty())
+                .map(OptionSpec::longestName)
+                .toList();
     }
 
     MetadataStore open() {

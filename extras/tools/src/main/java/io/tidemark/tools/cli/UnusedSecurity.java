@@ -1,0 +1,125 @@
+package io.tidemark.tools.cli;
+
+import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.security.SecurityConfig;
+import java.io.PrintStream;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Warns about security options, keys and environment variables that a command accepts but does not apply. Rejecting
+ * them would break command lines that work. The warnings name the settings, never their values.
+ */
+public final class UnusedSecurity {
+    private static final String COORDINATION = "coordination.";
+
+    /** A client warns about every other security key, so a new key is never dropped silently. */
+    private static final Pattern CLIENT_KEYS = Pattern.compile("security\\.(inter\\.broker\\.)?protocol"
+            + "|ssl\\.((keystore|key|truststore)\\..*|endpoint\\..*|enabled\\.protocols|cipher\\.suites)"
+            + "|sasl\\.(username|password.*|jaas\\.config|mechanism.*)");
+
+    private final PrintStream err;
+
+    public UnusedSecurity(PrintStream err) {
+        this.err = err;
+    }
+
+    /** Prints one line, unless there are no names. */
+    public void warn(Collection<String> names, String reason) {
+        if (!names.isEmpty()) {
+            err.println("warning: " + SafeText.escape(String.join(", ", names)) + (names.size() == 1 ? " has" : " have")
+                    + " no effect, because " + reason);
+            err.flush();
+        }
+    }
+
+    /** For a client that is given the addresses of brokers, and so never contacts the coordination service. */
+    void checkWithoutCoordination(List<String> options, Map<String, String> file, SecurityConfig security) {
+        List<String> keys = keys(file, key -> key.startsWith(COORDINATION) && isKnown(key));
+        warn(
+                Stream.concat(options.stream(), keys.stream()).toList(),
+                "such settings are only for --coordination URI, and this command connects directly to brokers, "
+                        + (security.protocol().usesTls() ? "with" : "WITHOUT") + " TLS and "
+                        + (security.protocol().usesSasl() ? "with" : "without") + " a login. For brokers, use"
+                        + " --command-config FILE with security.protocol, ssl.truststore.location,"
+                        + " ssl.keystore.location, or sasl.username and sasl.password.file");
+    }
+
+    /** Checks the keys of {@code --command-config}. */
+    void checkClient(Map<String, String> file, SecurityConfig security, Map<String, String> environment) {
+        Predicate<String> isForClients = CLIENT_KEYS.asMatchPredicate();
+        warn(
+                keys(file, key -> SecurityConfig.KEYS.contains(key) && !isForClients.test(key)),
+                "only a broker reads such keys; set them in the --config file of 'tidemark broker'");
+        if (security.protocol().usesTls()) {
+            checkStoreTypes(file, security);
+        } else {
+            warn(
+                    keys(file, isForClients.and(key -> key.startsWith("ssl."))),
+                    "security.protocol=" + security.protocol() + " connects WITHOUT TLS; set it to SSL or SASL_SSL");
+        }
+        checkLogin(file, security);
+        checkEnvironment(file, environment, "--command-config");
+    }
+
+    /** Checks the keys of a broker's file and options together. */
+    public void checkBroker(Map<String, String> given, SecurityConfig security, Map<String, String> environment) {
+        if (security.keyStore().isPresent()) {
+            checkStoreTypes(given, security);
+        } else {
+            warn(
+                    keys(given, key -> key.startsWith("ssl.") && isKnown(key)),
+                    "the broker runs WITHOUT TLS; set ssl.keystore.location");
+        }
+        checkLogin(given, security);
+        checkEnvironment(given, environment, "--config");
+    }
+
+    private void checkStoreTypes(Map<String, String> given, SecurityConfig security) {
+        if (security.keyStore().isEmpty()) {
+            warn(keys(given, "ssl.keystore.type"::equals), "ssl.keystore.location is not set");
+        }
+        if (security.trustStore().isEmpty()) {
+            warn(keys(given, "ssl.truststore.type"::equals), "ssl.truststore.location is not set");
+        }
+    }
+
+    private void checkLogin(Map<String, String> given, SecurityConfig security) {
+        if (!security.protocol().usesSasl()) {
+            warn(
+                    keys(given, CLIENT_KEYS.asMatchPredicate().and(key -> key.startsWith("sasl."))),
+                    "outgoing connections use " + security.protocol() + ", without a login; set sasl.username and its"
+                            + " password, and security.protocol=SASL_SSL or SASL_PLAINTEXT");
+        }
+    }
+
+    /** The Spring Boot starter reads variables that are named after keys, and the command line does not. */
+    private void checkEnvironment(Map<String, String> given, Map<String, String> environment, String option) {
+        warn(
+                keys(
+                        environment,
+                        name -> name.startsWith("TIDEMARK_")
+                                && isKnown(name.replaceFirst("TIDEMARK_((CLIENT|BROKER)_)?", "")
+                                        .replace('_', '.')
+                                        .toLowerCase(Locale.ROOT))
+                                && given.values().stream().noneMatch(value -> value.contains("${env:" + name + "}"))),
+                "commands take no security keys from the environment; set them in the " + option
+                        + " file, where a password can be ${env:NAME}");
+    }
+
+    private static boolean isKnown(String key) {
+        return key.startsWith(COORDINATION)
+                ? CoordinationSecurity.SETTINGS.contains(key.substring(COORDINATION.length()))
+                : SecurityConfig.KEYS.contains(key);
+    }
+
+    private static List<String> keys(Map<String, String> given, Predicate<String> filter) {
+        return new TreeSet<>(given.keySet()).stream().filter(filter).toList();
+    }
+}
