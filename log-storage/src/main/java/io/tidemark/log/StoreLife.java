@@ -1,12 +1,14 @@
 package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.RetentionFile;
+import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.StoreMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -75,7 +77,8 @@ public final class StoreLife {
      * the first and after a log failure.
      */
     public long storedSince() {
-        return storeMetadata.state().storedSince();
+        final StoreState state = storeMetadata.state();
+        return state.lostLogs().isEmpty() ? state.storedSince() : NO_INCARNATION;
     }
 
     /**
@@ -121,8 +124,8 @@ public final class StoreLife {
     }
 
     /**
-     * Records that a log is unusable, so that the next incarnation does not count as intact. A failing log does this
-     * itself. Durable on return unless the write fails, in which case it still applies to this process.
+     * Records that any log may have lost records, so that the next incarnation does not count as intact. Durable on
+     * return unless the write fails, in which case it still applies to this process.
      */
     public void recordLoss() {
         requireOpen.run();
@@ -130,9 +133,50 @@ public final class StoreLife {
     }
 
     /**
-     * The former name of {@link #recordLoss}.
+     * Adds a log to {@link #lostLogs()}. A failing log does this itself. Durable like {@link #recordLoss()}.
      *
-     * @deprecated use {@link #recordLoss}
+     * @param log the log that may have lost records
+     */
+    public void recordLoss(TopicPartition log) {
+        requireOpen.run();
+        storeMetadata.recordLoss(log);
+    }
+
+    /**
+     * Returns the logs of a broker that have failed, were salvaged with a loss, or lack flushed records or their
+     * directory. An incarnation that begins while there is one does not count as intact, for any log.
+     *
+     * @return the logs, until {@link #forgetLoss} or the next incarnation removes them
+     * @throws StorageException if the directory cannot be marked as in use
+     */
+    public List<TopicPartition> lostLogs() {
+        requireOpen.run();
+        try {
+            return storeMetadata.lostLogs();
+        } catch (final IOException e) {
+            throw failed("data directory cannot be marked as in use", e);
+        }
+    }
+
+    /**
+     * Removes a log from {@link #lostLogs()}, once the cluster no longer relies on its records.
+     *
+     * @param log any log
+     */
+    public void forgetLoss(TopicPartition log) {
+        requireOpen.run();
+        storeMetadata.forgetLoss(log);
+    }
+
+    /** {@return the logs of a broker that this process found corrupt when it last tried to open them} */
+    public List<TopicPartition> corruptLogs() {
+        return storeMetadata.corruptLogs();
+    }
+
+    /**
+     * The former name of {@link #recordLoss()}.
+     *
+     * @deprecated use {@link #recordLoss()}
      */
     @Deprecated
     @SuppressWarnings("InlineMeSuggester")

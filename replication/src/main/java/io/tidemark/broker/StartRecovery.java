@@ -56,7 +56,7 @@ final class StartRecovery implements RecoveryListener {
         if (report.lostOffsets() > 0) {
             LOG.warn(
                     "broker {} lost flushed records of {} because files are missing or truncated: logEndOffset={},"
-                            + " lostOffsets={}; no replica in this directory counts as complete until it has caught up",
+                            + " lostOffsets={}; this replica does not count as complete until it has caught up",
                     brokerId,
                     partition,
                     logEndOffset,

@@ -172,6 +172,8 @@ final class ClusterChangeLogger {
         String reason;
         if (!after.isReplica(member.broker())) {
             reason = "was removed by a reassignment";
+        } else if (member.isLost()) {
+            reason = "has a failed log";
         } else if (isIn(leavingIncarnations, member)) {
             reason = "is shutting down";
         } else if (leadersReason != null) {

@@ -244,6 +244,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     @Override
     public void openFailed(TopicPartition topicPartition, Throwable cause) {
+        if (cause instanceof LostLogException) {
+            LOG.warn("Broker {} keeps its replica of {} offline: {}", brokerId, topicPartition, cause.getMessage());
+            return;
+        }
         if (RoleDriver.isCorruption(cause)) {
             LOG.error("Broker {} cannot open the log of {}: {}", brokerId, topicPartition, CORRUPT, cause);
             return;

@@ -9,6 +9,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.StoreLife;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metadata.ReplicaMetadata;
@@ -19,6 +20,9 @@ import io.tidemark.pipeline.LogHandle;
 import io.tidemark.pipeline.PartitionGauge;
 import io.tidemark.pipeline.ProducerReplay;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -64,6 +68,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     private final AtomicLong corruptOpens = new AtomicLong();
 
+    private volatile FaultReporter faultReporter = (faults, next) -> CompletableFuture.completedStage(List.of());
     private LongConsumer eachCycle = nowNs -> {};
     private long nextCheckpointNs;
     private boolean isCheckpointFailing;
@@ -75,6 +80,17 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private volatile long controllerEpoch;
     private volatile long incarnation;
     private volatile MetadataCheckpoint metadataCheckpoint;
+
+    /** Tells the cluster of the faults that the directory has recorded. */
+    interface FaultReporter {
+        /**
+         * Called by any thread, and must not block.
+         *
+         * @return the lost logs on which the cluster no longer relies; with any other, no log stays intact
+         */
+        CompletionStage<List<TopicPartition>> report(
+                Map<TopicPartition, RoleDriver.Fault> faults, long nextIncarnation);
+    }
 
     /** The caller closes the store after this agent has stopped. */
     public MaintenanceAgent(
@@ -216,10 +232,10 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
-    public CompletionStage<LogHandle> open(TopicPartition topicPartition, UUID topicId) {
+    public CompletionStage<LogHandle> open(TopicPartition topicPartition, UUID topicId, boolean mayLackRecords) {
         return run(() -> {
             try {
-                return openReplica(topicPartition, topicId);
+                return openReplica(topicPartition, topicId, mayLackRecords);
             } catch (CorruptLogException corrupt) {
                 corruptOpens.incrementAndGet();
                 throw corrupt;
@@ -232,17 +248,23 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         return corruptOpens.get();
     }
 
-    private LogHandle openReplica(TopicPartition topicPartition, UUID topicId) {
+    private LogHandle openReplica(TopicPartition topicPartition, UUID topicId, boolean mayLackRecords) {
         PartitionGauge gauge = new PartitionGauge();
         // Nothing at or above the last stable offset is deleted, and nothing at all before there is one.
         Log log = store.openReplica(topicPartition, topicId, logConfig, gauge::retentionLimit);
         ProducerTable producers = new ProducerTable(producerMemory);
         try {
+            // Checked after the open, which may be what finds the loss.
+            if (mayLackRecords) {
+                store.life().forgetLoss(topicPartition);
+            } else if (store.life().lostLogs().contains(topicPartition)) {
+                throw new LostLogException(topicPartition);
+            }
             ProducerReplay.rebuild(producers, log);
-        } catch (StorageException corrupt) {
+        } catch (StorageException unusable) {
             // An open log can be neither reopened nor quarantined.
             store.closeLog(topicPartition);
-            throw corrupt;
+            throw unusable;
         }
         gauges.put(topicPartition, gauge);
         return new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);
@@ -267,6 +289,16 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             store.life().recordLoss();
             return null;
         });
+    }
+
+    @Override
+    public void recordLoss(TopicPartition topicPartition) {
+        commands.execute(() -> store.life().recordLoss(topicPartition));
+    }
+
+    @Override
+    public void forgetLoss(TopicPartition topicPartition) {
+        commands.execute(() -> store.life().forgetLoss(topicPartition));
     }
 
     @Override
@@ -368,16 +400,46 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         return store.life().mayBeCopy();
     }
 
+    /** Sets what stores the faults of logs before an incarnation begins. Must be called before the first one. */
+    void beforeIncarnation(FaultReporter reporter) {
+        faultReporter = reporter;
+    }
+
     @Override
     public CompletionStage<Kept> beginIncarnation(String cluster, long next, boolean missedCheckpoints) {
         return run(() -> {
-            store.life().bind(cluster, brokerId);
-            clusterId = Optional.of(cluster);
-            long intactSince = store.life().beginIncarnation(next, missedCheckpoints);
+                    store.life().bind(cluster, brokerId);
+                    clusterId = Optional.of(cluster);
+                    return reportAndBegin(next, missedCheckpoints, new HashSet<>());
+                })
+                .thenCompose(begun -> begun);
+    }
+
+    /** Repeats until no further log has failed during the report. Each log is reported once. */
+    private CompletionStage<Kept> reportAndBegin(long next, boolean missedCheckpoints, Set<TopicPartition> tried) {
+        StoreLife life = store.life();
+        Map<TopicPartition, RoleDriver.Fault> faults = new LinkedHashMap<>();
+        life.corruptLogs().forEach(log -> faults.put(log, RoleDriver.Fault.REJECTED));
+        life.lostLogs().forEach(log -> faults.put(log, RoleDriver.Fault.LOST));
+        faults.keySet().removeAll(tried);
+        if (faults.isEmpty()) {
+            long intactSince = life.beginIncarnation(next, missedCheckpoints);
             incarnation = next;
-            return new Kept(
-                    intactSince, store.life().storedSince(), store.life().copiedAt());
-        });
+            return CompletableFuture.completedStage(new Kept(intactSince, life.storedSince(), life.copiedAt()));
+        }
+        tried.addAll(faults.keySet());
+        return faultReporter
+                .report(faults, next)
+                .thenCompose(reported -> run(() -> {
+                    if (next <= incarnation) {
+                        // This report may be older than a log's latest loss.
+                        throw new IllegalStateException(
+                                "a later attempt has begun an incarnation: incarnation=" + incarnation);
+                    }
+                    reported.forEach(life::forgetLoss);
+                    return reportAndBegin(next, missedCheckpoints, tried);
+                }))
+                .thenCompose(begun -> begun);
     }
 
     @Override

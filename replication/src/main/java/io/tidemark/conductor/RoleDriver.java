@@ -38,8 +38,18 @@ final class RoleDriver {
      * log before it is closed, quarantined or deleted, and its directory must have the given topic id.
      */
     interface Logs {
-        /** Opens or creates the log of a replica and builds its producer table. */
-        CompletionStage<LogHandle> open(TopicPartition topicPartition, UUID topicId);
+        /**
+         * Opens or creates the log of a replica and builds its producer table.
+         *
+         * @param mayLackRecords if false, a log that may have lost records fails with {@link LostLogException}
+         */
+        CompletionStage<LogHandle> open(TopicPartition topicPartition, UUID topicId, boolean mayLackRecords);
+
+        /** Persists that a log may have lost records, in case the process ends before the cluster knows. */
+        void recordLoss(TopicPartition topicPartition);
+
+        /** Undoes {@link #recordLoss}, because the cluster no longer relies on the log. */
+        void forgetLoss(TopicPartition topicPartition);
 
         /** Closes a failed log so that it can be recovered. Succeeds even if the log cannot be flushed. */
         CompletionStage<Void> close(TopicPartition topicPartition);
@@ -72,6 +82,16 @@ final class RoleDriver {
         void openFailed(TopicPartition topicPartition, Throwable cause);
 
         void deleteFailed(TopicPartition topicPartition, Throwable cause);
+    }
+
+    /** Why a replica is offline. */
+    enum Fault {
+        /** The log could not be opened or read, but has all its records. */
+        UNAVAILABLE,
+        /** The log is corrupt and was not opened. It is complete again if an operator restores its files. */
+        REJECTED,
+        /** The log may have lost records, or was found corrupt while it was in use. */
+        LOST
     }
 
     private final CoordinationCalls calls;
@@ -125,11 +145,21 @@ final class RoleDriver {
     /** Starts an incarnation. Only states applied from now on assign roles. */
     void registered(Replica current) {
         self = current;
-        slots.values().forEach(slot -> slot.isWanted = false);
+        for (Slot slot : slots.values()) {
+            slot.isWanted = false;
+            // The directory has forgotten this loss before the registration, and the lane may not have noticed it yet.
+            if (slot.handle != null && slot.handle.log().isFailed()) {
+                logFailed(slot.partition.id(), null);
+            }
+        }
     }
 
     void lost() {
         self = Replica.NONE;
+    }
+
+    int brokerId() {
+        return brokerId;
     }
 
     /** Returns the current incarnation, or {@link Replica#NONE} while fenced. */
@@ -266,11 +296,15 @@ final class RoleDriver {
     }
 
     /** Marks a log as failed. The lane has already dropped its role. */
-    void logFailed(PartitionId id, Throwable cause) {
+    void logFailed(PartitionId id, @Nullable Throwable cause) {
         Slot slot = slots.get(id);
         if (slot != null && slot.handle != null && broken.add(id)) {
-            slot.failedIn = self.incarnation();
             slot.isCorrupt = isCorruption(cause);
+            slot.fault = slot.isCorrupt || slot.handle.log().isFailed() ? Fault.LOST : Fault.UNAVAILABLE;
+            slot.needsEpoch = true;
+            if (slot.fault == Fault.LOST) {
+                logs.recordLoss(slot.topicPartition());
+            }
             observer.notLeading(id);
         }
     }
@@ -289,10 +323,29 @@ final class RoleDriver {
         return broken.isEmpty() ? List.of() : List.copyOf(broken);
     }
 
-    /** Returns the incarnation in which the open log failed, or -1 if it could not be opened. */
-    long failedIn(PartitionId id) {
+    /** Returns the fault of a broken replica; null if there is none, or the cluster no longer relies on the log. */
+    @Nullable
+    Fault faultOf(PartitionId id) {
         Slot slot = slots.get(id);
-        return slot == null ? -1 : slot.failedIn;
+        return slot == null || slot.isWithdrawn || !broken.contains(id) ? null : slot.fault;
+    }
+
+    /** Returns whether a broken replica may have had a role in the partition's current leader epoch. */
+    boolean needsEpoch(PartitionId id) {
+        Slot slot = slots.get(id);
+        return slot != null && slot.needsEpoch;
+    }
+
+    /** Notes that this broker has begun a leader epoch, in which the broken replica has had no role. */
+    void epochBegun(PartitionId id, PartitionState stored) {
+        Slot slot = slots.get(id);
+        if (slot != null && broken.contains(id)) {
+            slot.needsEpoch = false;
+            slot.isWithdrawn = stored.entryOf(brokerId) <= Replica.LOST;
+            if (slot.isWithdrawn) {
+                logs.forgetLoss(slot.topicPartition());
+            }
+        }
     }
 
     boolean isCorrupt(PartitionId id) {
@@ -322,7 +375,6 @@ final class RoleDriver {
 
     /** Waits for the lane to release the log, runs {@code before}, and opens the log again. */
     private void restart(Slot slot, @Nullable Supplier<CompletionStage<?>> before) {
-        slot.failedIn = -1;
         slot.isCorrupt = false;
         if (before == null) {
             open(slot);
@@ -384,10 +436,11 @@ final class RoleDriver {
         slot.isOpening = true;
         opening++;
         calls.then(
-                logs.open(name, slot.partition.id().topicId()),
+                logs.open(name, slot.partition.id().topicId(), slot.isWithdrawn),
                 handle -> {
                     opening--;
                     slot.isOpening = false;
+                    slot.isWithdrawn = false;
                     slot.handle = handle;
                     handle.settings().configure(topicOf(slot).config());
                     logs.configure(name, topicOf(slot));
@@ -407,6 +460,8 @@ final class RoleDriver {
                     } else {
                         broken.add(slot.partition.id());
                         slot.isCorrupt = isCorruption(failure);
+                        Fault unopened = slot.isCorrupt ? Fault.REJECTED : Fault.UNAVAILABLE;
+                        slot.fault = failure instanceof LostLogException ? Fault.LOST : unopened;
                         failures.openFailed(name, failure);
                     }
                 });
@@ -428,6 +483,8 @@ final class RoleDriver {
     }
 
     private void left(TopicPartition name) {
+        // The next log of this name must not inherit a loss.
+        logs.forgetLoss(name);
         holders.remove(name);
         leaving.remove(name.toString(), name);
         Slot next = waiting.remove(name);
@@ -477,7 +534,11 @@ final class RoleDriver {
         private boolean isRoleQueued;
         private boolean isWanted;
         private boolean isRemoved;
-        private long failedIn = -1;
+        private Fault fault = Fault.UNAVAILABLE;
+        private boolean needsEpoch;
+        /** Whether the cluster has stopped relying on the log since it was last open. */
+        private boolean isWithdrawn;
+
         private long copiedEnd;
         private boolean isCorrupt;
 

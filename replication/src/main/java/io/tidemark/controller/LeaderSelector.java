@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * never continues its old epoch.
  * <li>Only ISR and ELR members are electable, because they hold all committed records. The broker must be running and
  * have lost nothing since the incarnation of its entry. It is therefore electable after a process crash, but not after
- * a power failure or a restore from a snapshot.
+ * a power failure or a restore from a snapshot. An entry that is marked as {@link Replica#LOST} is never electable.
  * <li>ISR members that never stopped come first, then restarted ISR members, then ELR members. Assignment order breaks
  * ties.
  * <li>The new ISR is the leader plus the running members that never stopped; a dead incarnation would block the high
@@ -167,12 +167,7 @@ public final class LeaderSelector {
     /** Returns whether the broker is an ISR or ELR member that knows of no loss of committed records. */
     static boolean hasKept(PartitionState state, @Nullable BrokerRegistration registration) {
         return registration != null
-                && entryOf(state, registration.broker()) >= registration.keptSince(state.durability());
-    }
-
-    /** Returns the incarnation of the broker's ISR or ELR entry, or -1. */
-    static long entryOf(PartitionState state, int broker) {
-        return Math.max(state.isrIncarnation(broker), state.elrIncarnation(broker));
+                && state.entryOf(registration.broker()) >= registration.keptSince(state.durability());
     }
 
     /** Returns the first of the replicas with the greatest reported log end. */

@@ -101,7 +101,7 @@ final class LogComparison {
     /** Returns the members whose directory was restored from a copy. */
     List<Integer> copies() {
         return registeredMembers()
-                .filter(member -> entryOf(member) < member.copiedAt())
+                .filter(member -> entryOf(member) != Replica.LOST && entryOf(member) < member.copiedAt())
                 .map(BrokerRegistration::broker)
                 .toList();
     }
@@ -133,14 +133,15 @@ final class LogComparison {
 
     /**
      * Returns whether the longest log may lead without an operator's consent: the members lost at most their latest
-     * records, to a power failure or a restore. A member whose disk failed or is empty could still be repaired. A copy
+     * records, to a power failure or a restore. A member whose log failed or is missing could still be repaired. A copy
      * that missed an incarnation may have a newer original, so another replica must be at least as long as it.
      */
     boolean areOnlyTailsLost() {
         List<BrokerRegistration> outdated = registeredMembers()
                 .filter(member -> entryOf(member) < member.storedSince())
                 .toList();
-        if (outdated.stream().anyMatch(member -> member.copiedAt() < member.storedSince())) {
+        if (outdated.stream()
+                .anyMatch(member -> entryOf(member) == Replica.LOST || member.copiedAt() < member.storedSince())) {
             return false;
         }
         List<Replica> all = LeaderSelector.running(state, brokers);
@@ -168,6 +169,6 @@ final class LogComparison {
     }
 
     private long entryOf(BrokerRegistration member) {
-        return LeaderSelector.entryOf(state, member.broker());
+        return state.entryOf(member.broker());
     }
 }

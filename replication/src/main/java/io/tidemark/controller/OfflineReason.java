@@ -18,6 +18,10 @@ import java.util.stream.Stream;
  */
 public final class OfflineReason {
     private static final String WAIT = "leader.election.wait.time.ms";
+    /** Restoring the files does not make a lost entry electable again. */
+    private static final String ADVICE_AFTER_LOSS = "; restore or salvage those logs if they are corrupt or missing,"
+            + " then accept a possible loss with 'tidemark topic elect-unclean'";
+
     private static final LogEnd ASSUMED = new LogEnd(0, 1);
 
     private final PartitionState state;
@@ -97,9 +101,9 @@ public final class OfflineReason {
         if (logs.longestMember().isEmpty() || state.durability() != Durability.FSYNCED) {
             List<Integer> down =
                     replicas(broker -> state.assignment().contains(broker) && !running.containsKey(broker));
-            if (!corrupt().isEmpty() || !withoutDisk().isEmpty()) {
+            if (!corrupt().isEmpty() || !lost().isEmpty() || !withoutDisk().isEmpty()) {
                 return "no replica is known to have all committed records, because " + doubt()
-                        + advice("restore their data");
+                        + (lost().isEmpty() ? advice("restore their data") : ADVICE_AFTER_LOSS);
             }
             if (!logs.copies().isEmpty() && !down.isEmpty()) {
                 return waitingFor(down) + ", because " + doubt() + advice("start the missing brokers");
@@ -115,6 +119,9 @@ public final class OfflineReason {
     private String doubt() {
         if (!corrupt().isEmpty()) {
             return "the logs on brokers " + corrupt() + " are corrupt";
+        }
+        if (!lost().isEmpty()) {
+            return "the logs on brokers " + lost() + " have failed or lost records";
         }
         if (!withoutDisk().isEmpty()) {
             return "the disks of brokers " + withoutDisk() + " have failed or were emptied";
@@ -132,11 +139,15 @@ public final class OfflineReason {
         return replicas(broker -> isReturnedMember(broker) && LogEnd.CORRUPT.equals(ends.get(running.get(broker))));
     }
 
+    private List<Integer> lost() {
+        return replicas(broker -> isReturnedMember(broker) && state.entryOf(broker) == Replica.LOST);
+    }
+
     private List<Integer> withoutDisk() {
         return replicas(broker -> {
             BrokerRegistration member = isReturnedMember(broker) ? brokers.get(broker) : null;
             return member != null
-                    && LeaderSelector.entryOf(state, broker) < member.storedSince()
+                    && state.entryOf(broker) < member.storedSince()
                     && member.copiedAt() < member.storedSince();
         });
     }
@@ -156,7 +167,7 @@ public final class OfflineReason {
     }
 
     private boolean isMember(int broker) {
-        return LeaderSelector.entryOf(state, broker) >= 0;
+        return state.entryOf(broker) >= 0;
     }
 
     private boolean isReturnedMember(int broker) {

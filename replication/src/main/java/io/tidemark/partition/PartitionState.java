@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * The replicas, leader and ISR of a partition, changed only by conditional writes. Immutable.
@@ -120,6 +121,11 @@ public record PartitionState(
         return incarnationIn(elr, broker);
     }
 
+    /** Returns the incarnation of the broker's ISR or ELR entry, or -1. */
+    public long entryOf(int broker) {
+        return Math.max(isrIncarnation(broker), elrIncarnation(broker));
+    }
+
     public boolean isReplica(int broker) {
         return assignment.contains(broker) || adding.contains(broker);
     }
@@ -149,6 +155,18 @@ public record PartitionState(
     /** Bumps the leader epoch, which invalidates all earlier fetches. */
     public PartitionState withNextEpoch() {
         return withLeader(leader, isr, elr);
+    }
+
+    /**
+     * Marks the broker's entry, if it has one, as {@link Replica#LOST}. The new epoch keeps the broker from joining the
+     * ISR on the strength of its earlier fetches.
+     */
+    public PartitionState withLostReplica(int broker) {
+        UnaryOperator<Replica> mark = member -> member.broker() == broker ? new Replica(broker, Replica.LOST) : member;
+        return withLeader(
+                mark.apply(leader),
+                isr.stream().map(mark).toList(),
+                elr.stream().map(mark).toList());
     }
 
     /** Makes the new leader the only ISR member and declares a possible loss. */

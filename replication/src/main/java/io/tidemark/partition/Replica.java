@@ -11,6 +11,12 @@ package io.tidemark.partition;
 public record Replica(int broker, long incarnation) {
     public static final Replica NONE = new Replica(-1, -1);
 
+    /**
+     * The incarnation of an ISR or ELR entry whose log may have lost records. Brokers start at 1, so every release
+     * takes it for an entry from before the broker's disk: never alive, never electable, and never complete.
+     */
+    public static final long LOST = 0;
+
     public Replica {
         boolean none = broker == -1 && incarnation == -1;
         if (!none && (broker < 0 || incarnation < 0)) {
@@ -21,6 +27,10 @@ public record Replica(int broker, long incarnation) {
 
     public boolean isNone() {
         return broker < 0;
+    }
+
+    public boolean isLost() {
+        return incarnation == LOST;
     }
 
     @Override

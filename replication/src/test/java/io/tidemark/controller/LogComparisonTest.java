@@ -140,6 +140,18 @@ final class LogComparisonTest {
         assertEquals(2, leaderByMajority(afterLoss, both));
     }
 
+    @Test
+    void shouldNeverElectOrCompareALostEntry() {
+        PartitionState lost = ALL.withIsr(List.of(A), List.of()).withLostReplica(A.broker());
+        BrokerRegistration restored = restarted(A, 1, 5, 9);
+        BrokerRegistration[] all = {restored, rebooted(B, 9), rebooted(C, 9)};
+
+        assertTrue(LeaderSelector.needsUncleanElection(lost, brokers(all)));
+        assertTrue(compare(lost, all).withoutLoss().isEmpty());
+        assertEquals(-1, leaderByMajority(lost, all));
+        assertFalse(compare(lost, all).areOnlyTailsLost());
+    }
+
     private int leaderByMajority(PartitionState state, BrokerRegistration... registered) {
         return compare(state, registered)
                 .byMajority()

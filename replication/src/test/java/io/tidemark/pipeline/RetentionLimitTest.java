@@ -40,8 +40,8 @@ final class RetentionLimitTest {
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build())) {
             MaintenanceAgent agent = new MaintenanceAgent(
                     "maintenance", 1, store, config, new ProducerMemory(1 << 20, 1), SystemNanoClock.INSTANCE);
-            CompletableFuture<LogHandle> opening =
-                    agent.open(new TopicPartition("orders", 0), new UUID(1, 2)).toCompletableFuture();
+            CompletableFuture<LogHandle> opening = agent.open(new TopicPartition("orders", 0), new UUID(1, 2), false)
+                    .toCompletableFuture();
             agent.doWork();
             LogHandle handle = opening.join();
             Log log = handle.log();
@@ -82,7 +82,7 @@ final class RetentionLimitTest {
             MaintenanceAgent agent = new MaintenanceAgent(
                     "maintenance", 1, store, config, new ProducerMemory(1 << 20, 1), SystemNanoClock.INSTANCE);
             CompletableFuture<LogHandle> opening =
-                    agent.open(orders, new UUID(1, 2)).toCompletableFuture();
+                    agent.open(orders, new UUID(1, 2), false).toCompletableFuture();
             agent.doWork();
             LogHandle handle = opening.join();
             Log log = handle.log();
@@ -120,7 +120,7 @@ final class RetentionLimitTest {
                     new ProducerMemory(1 << 20, 1),
                     SystemNanoClock.INSTANCE);
             CompletableFuture<LogHandle> opening =
-                    agent.open(orders, new UUID(1, 2)).toCompletableFuture();
+                    agent.open(orders, new UUID(1, 2), false).toCompletableFuture();
             agent.doWork();
             opening.join().gauge().publish(PartitionRole.LEADER, 0, 20, 20);
             IOException broken = new IOException("injected");

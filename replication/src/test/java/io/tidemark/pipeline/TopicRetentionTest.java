@@ -48,7 +48,7 @@ class TopicRetentionTest {
             MaintenanceAgent agent =
                     new MaintenanceAgent("maintenance", 1, store, config, new ProducerMemory(1 << 20, 1), nowNs::get);
             agent.onStart();
-            var opening = agent.open(ORDERS, new UUID(1, 2));
+            var opening = agent.open(ORDERS, new UUID(1, 2), false);
             agent.doWork();
             CompletableFuture<LogHandle> opened = opening.toCompletableFuture();
             Log log = opened.join().log();

@@ -2,6 +2,7 @@ package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.retention.WallClockHistory;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -12,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param incarnation the latest incarnation, or -1 if there was none
  * @param intactSince oldest incarnation since which nothing that was appended can have been lost, -1 when none began
  * @param storedSince oldest incarnation since which nothing that was flushed can have been lost, at most {@code
- *     intactSince}; -1 when none began, or when a log has failed since
- * @param lossPossible whether something may have been lost since the last incarnation began
+ *     intactSince}; -1 when none began, or when any log may have lost flushed records since
+ * @param lossPossible whether any log may have lost something since the last incarnation began
  * @param machineEnded whether the machine stopped since the last clean shutdown, so that a log without a {@link
  *     RecoveredMarker} was not recovered from that yet
  * @param bootId boot at which the directory was last used
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param copy identifies a restored copy
  * @param recordsImports whether every run since the directory had no logs has recorded its imports for {@link
  *     SegmentGaps}. A release that does not record them drops this field
+ * @param lostLogs the logs of a broker that may have lost records, flushed or not, until the cluster knows of that. The
+ *     other fields describe the other logs
  */
 public record StoreState(
         long run,
@@ -36,12 +39,13 @@ public record StoreState(
         long controllerEpoch,
         ClockCheckpoint clock,
         CopyEvidence copy,
-        boolean recordsImports) {
+        boolean recordsImports,
+        List<String> lostLogs) {
     /** Represents a run of a version that did not count its runs. */
     public static final long NO_RUN = -1;
     /** A directory that was never used. */
-    public static final StoreState NEW =
-            new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW, CopyEvidence.NONE, false);
+    public static final StoreState NEW = new StoreState(
+            NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW, CopyEvidence.NONE, false, List.of());
 
     /**
      * Returns whether the page cache has survived since the directory was last used.
@@ -65,24 +69,34 @@ public record StoreState(
                 controllerEpoch,
                 note,
                 copy,
-                recordsImports);
+                recordsImports,
+                lostLogs);
     }
 
-    /** The state after records were lost that may have been flushed. */
+    /** The state after any log may have lost records, flushed or not. */
     public StoreState withLoss() {
+        return withLosses(-1, true, List.of());
+    }
+
+    public StoreState withLostLogs(List<String> names) {
+        return withLosses(storedSince, lossPossible, List.copyOf(names));
+    }
+
+    private StoreState withLosses(long stored, boolean isLossPossible, List<String> names) {
         return new StoreState(
                 run,
                 incarnation,
                 intactSince,
-                -1,
-                true,
+                stored,
+                isLossPossible,
                 machineEnded,
                 bootId,
                 mountId,
                 controllerEpoch,
                 clock,
                 copy,
-                recordsImports);
+                recordsImports,
+                names);
     }
 
     /** The same state under the next run number. */
@@ -99,7 +113,8 @@ public record StoreState(
                 controllerEpoch,
                 clock,
                 copy,
-                recordsImports);
+                recordsImports,
+                lostLogs);
     }
 
     /** The state after a controller epoch was seen. */
@@ -116,10 +131,19 @@ public record StoreState(
                 epoch,
                 clock,
                 copy,
-                recordsImports);
+                recordsImports,
+                lostLogs);
     }
 
+    /** A release that does not know {@code lostLogs} must distrust every log, so the fields that it reads say that. */
     String encode() {
+        return lostLogs.isEmpty()
+                ? encodeFields()
+                : withLoss().encodeFields() + "lostLogs=" + String.join(",", lostLogs) + "\notherLogsStoredSince="
+                        + storedSince + "\notherLogsLossPossible=" + lossPossible + "\n";
+    }
+
+    private String encodeFields() {
         return "version=1\nrun=" + run + "\nincarnation=" + incarnation + "\nintactSince=" + intactSince
                 + "\nstoredSince="
                 + storedSince + "\nlossPossible="
@@ -143,9 +167,10 @@ public record StoreState(
                 values.put(line.substring(0, equals), line.substring(equals + 1));
             }
         }
+        final String lost = values.getOrDefault("lostLogs", "");
         final String boot = values.get("bootId");
         final String mount = values.get("mountId");
-        final String loss = values.get("lossPossible");
+        final String loss = values.get(lost.isEmpty() ? "lossPossible" : "otherLogsLossPossible");
         final String ended = values.get("machineEnded");
         if (!"1".equals(values.get("version")) || boot == null || mount == null || loss == null || ended == null) {
             return null;
@@ -155,7 +180,7 @@ public record StoreState(
                     Long.parseLong(values.getOrDefault("run", String.valueOf(NO_RUN))),
                     Long.parseLong(values.getOrDefault("incarnation", "")),
                     Long.parseLong(values.getOrDefault("intactSince", "")),
-                    Long.parseLong(values.getOrDefault("storedSince", "-1")),
+                    Long.parseLong(values.getOrDefault(lost.isEmpty() ? "storedSince" : "otherLogsStoredSince", "-1")),
                     Boolean.parseBoolean(loss),
                     Boolean.parseBoolean(ended),
                     boot,
@@ -168,7 +193,8 @@ public record StoreState(
                     new CopyEvidence(
                             Long.parseLong(values.getOrDefault("filesPlacedMs", "0")),
                             Long.parseLong(values.getOrDefault("copiedAt", "0"))),
-                    Boolean.parseBoolean(values.get("recordsImports")));
+                    Boolean.parseBoolean(values.get("recordsImports")),
+                    lost.isEmpty() ? List.of() : List.of(lost.split(",", -1)));
         } catch (final NumberFormatException e) {
             return null;
         }

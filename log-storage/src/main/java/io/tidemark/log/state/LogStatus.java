@@ -109,9 +109,13 @@ public final class LogStatus {
     public void recordFailure() {
         if (failure != null && !isFailureRecorded) {
             changed.set();
-            context.callbacks().failed();
+            context.callbacks().failed(context.partition());
             isFailureRecorded = true;
         }
+    }
+
+    public boolean isFailureRecorded() {
+        return isFailureRecorded;
     }
 
     /** Fails the log where there is no caller to throw to. */

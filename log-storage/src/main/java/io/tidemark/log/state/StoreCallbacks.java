@@ -26,7 +26,7 @@ public interface StoreCallbacks {
     void writerOpens();
 
     /** Reports a log failure: unflushed data may be lost even without a reboot. */
-    void failed();
+    void failed(TopicPartition partition);
 
     SizeLimit sizeLimit();
 }

@@ -84,6 +84,12 @@ public final class LogLoader {
             storeMetadata.beginRun();
         }
         if (isNew) {
+            if (storeMetadata.isBrokers()
+                    && storeMetadata.offsets().recoveryPoint(partition) > 0
+                    && !fileSystem.isDirectory(logDir.directory())) {
+                // The directory was removed after the store had been opened.
+                storeMetadata.recordMissing(List.of(partition));
+            }
             // First discard the checkpoints of any earlier log with this name.
             storeMetadata.forget(partition);
             storeMetadata.offsets().beginAgain(partition);
@@ -102,6 +108,7 @@ public final class LogLoader {
             recovered = recover(partition, logDir, evidence);
         } catch (final CorruptLogException e) {
             if (!isOnlyCopy) {
+                storeMetadata.foundCorrupt(partition);
                 throw new CorruptLogException(problemOf(e) + REPLICA_ADVICE, e);
             }
             repairOrReject(closed, e);
@@ -207,7 +214,7 @@ public final class LogLoader {
             storeMetadata.beginRun();
             if (recovered.report().lostOffsets() > 0) {
                 // Record the loss first, because lowering the recovery point erases the evidence.
-                storeMetadata.recordMissing();
+                storeMetadata.recordMissing(List.of(partition));
             }
             storeMetadata.markRecovered(logDir.directory(), lastStop);
             if (FailureMarker.exists(logDir)) {

@@ -92,8 +92,8 @@ public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     }
 
     @Override
-    public void failed() {
-        storeMetadata.recordLoss();
+    public void failed(TopicPartition partition) {
+        storeMetadata.recordLoss(partition);
     }
 
     @Override

@@ -17,11 +17,14 @@ import io.tidemark.log.retention.WallClockHistory;
 import io.tidemark.log.state.StoreClock;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -52,6 +55,9 @@ public final class StoreMetadata {
     private final @Nullable Set<String> unrecoveredAtStop;
     /** Logs that may have had records and whose directory or topic id is missing. */
     private final Set<TopicPartition> orphaned = new LinkedHashSet<>();
+
+    /** Logs of a broker whose latest recovery found them corrupt. */
+    private final Set<TopicPartition> corrupt = new LinkedHashSet<>();
 
     private final Set<TopicPartition> opened = new HashSet<>();
     private final Map<TopicPartition, LastStop> closedInRun = new HashMap<>();
@@ -198,7 +204,7 @@ public final class StoreMetadata {
         opened.remove(partition);
         closedInRun.put(partition, lastStop == LastStop.CLEAN ? LastStop.PROCESS_ENDED : lastStop);
         if (isLoss) {
-            recordMissing();
+            recordMissing(List.of(partition));
         }
     }
 
@@ -279,7 +285,9 @@ public final class StoreMetadata {
             final boolean isUnsure = hasUnrecovered && offsets.areRecoveryPointsLost();
             if (hasOrphanedLog() || (isUnsure && !state.equals(StoreState.NEW))) {
                 // Record the loss first, because the following writes erase the evidence.
-                recordMissing();
+                final boolean isEveryLog = (isUnsure && !state.equals(StoreState.NEW))
+                        || new LogDirectories(fileSystem, directory).existing().isEmpty();
+                write(isEveryLog ? state.withLoss() : withLossOf(orphaned));
                 if (isBrokers()) {
                     orphaned.forEach(offsets::forget);
                 }
@@ -361,7 +369,8 @@ public final class StoreMetadata {
                 state.controllerEpoch(),
                 clock.checkpoint(),
                 copies.evidence(copiedAt),
-                recordsImports);
+                recordsImports,
+                state.lostLogs());
         offsets.beginRun();
         files.writeState(next);
         files.removeCleanStop();
@@ -371,7 +380,7 @@ public final class StoreMetadata {
 
     /**
      * Begins an incarnation durably. {@code missedCheckpoints} is evidence of a copy unless the directory is provably
-     * intact.
+     * intact. If {@link #lostLogs} is not empty, the incarnation begins with no log intact.
      */
     public synchronized long beginIncarnation(long incarnation, boolean missedCheckpoints) throws IOException {
         if (incarnation <= state.incarnation()) {
@@ -379,6 +388,9 @@ public final class StoreMetadata {
                     + state.incarnation() + "; take a new one from the coordination service");
         }
         beginRun();
+        if (!state.lostLogs().isEmpty()) {
+            state = state.withLoss();
+        }
         // Each incarnation is persisted before the cluster sees it, so a gap means that this directory was restored
         // from an older copy and lacks later appends.
         final boolean isOlderCopy = incarnation > state.incarnation() + 1;
@@ -453,6 +465,7 @@ public final class StoreMetadata {
     /** Drops the shutdown state and checkpoints of a removed log. */
     synchronized void forget(TopicPartition partition) {
         offsets.forget(partition);
+        corrupt.remove(partition);
         orphaned.remove(partition);
         opened.remove(partition);
         closedInRun.remove(partition);
@@ -461,6 +474,7 @@ public final class StoreMetadata {
 
     public synchronized void logOpened(OpenLog log) {
         opened.add(log.partition());
+        corrupt.remove(log.partition());
         orphaned.remove(log.partition());
         closedInRun.remove(log.partition());
         closedSizes.remove(log.partition().toString());
@@ -469,7 +483,12 @@ public final class StoreMetadata {
 
     synchronized void logClosed(OpenLog log) {
         if (log.isFailed()) {
-            isUnclean = true;
+            if (isBrokers() && log.owners().status().isFailureRecorded()) {
+                // The clean shutdown marker then lists this log as unrecovered, and still covers the others.
+                opened.remove(log.partition());
+            } else {
+                isUnclean = true;
+            }
             closedInRun.put(log.partition(), LastStop.PROCESS_ENDED);
         } else {
             closedInRun.put(log.partition(), LastStop.CLEAN);
@@ -481,34 +500,77 @@ public final class StoreMetadata {
         }
     }
 
-    /**
-     * Durably records that flushed records are missing, so that the next incarnation is not intact. The shutdown can
-     * still be clean.
-     */
-    synchronized void recordMissing() throws IOException {
-        if (!state.lossPossible() || state.storedSince() >= 0) {
-            final StoreState next = state.withLoss();
+    /** Durably records that logs lack flushed records. The shutdown can still be clean. */
+    synchronized void recordMissing(Collection<TopicPartition> partitions) throws IOException {
+        write(withLossOf(partitions));
+    }
+
+    /** Only a broker has a cluster to tell, so any other directory records the loss for all its logs. */
+    private StoreState withLossOf(Collection<TopicPartition> partitions) {
+        final Set<String> names = new LinkedHashSet<>(state.lostLogs());
+        partitions.forEach(partition -> names.add(partition.toString()));
+        return isBrokers() ? state.withLostLogs(List.copyOf(names)) : state.withLoss();
+    }
+
+    private void write(StoreState next) throws IOException {
+        if (!next.equals(state)) {
             files.writeState(next);
             state = next;
         }
     }
 
     /**
-     * Durably records a log failure, so that the next incarnation is not intact. After a failed fsync the kernel may
-     * drop dirty pages, losing data even without a reboot.
+     * Durably records the failure of a log. After a failed fsync the kernel may drop dirty pages, losing data even
+     * without a reboot.
      */
+    public synchronized void recordLoss(TopicPartition partition) {
+        isUnclean |= !isBrokers();
+        writeOrRemember(withLossOf(List.of(partition)));
+    }
+
+    /** Durably records that any log may have lost records, so that the next incarnation is not intact. */
     public synchronized void recordLoss() {
         isUnclean = true;
-        if (!isRunning || (state.lossPossible() && state.storedSince() < 0)) {
+        writeOrRemember(state.withLoss());
+    }
+
+    /** Removes a log from {@link #lostLogs}. */
+    public synchronized void forgetLoss(TopicPartition partition) {
+        final List<String> names = new ArrayList<>(state.lostLogs());
+        if (names.remove(partition.toString())) {
+            writeOrRemember(state.withLostLogs(names));
+        }
+    }
+
+    /** If the write fails, the change applies to this process, and the next write of the state includes it. */
+    private void writeOrRemember(StoreState next) {
+        if (!isRunning) {
+            isUnclean = true;
             return;
         }
-        state = state.withLoss();
         try {
-            files.writeState(state);
+            write(next);
         } catch (final IOException e) {
-            // The log has already failed and the broker reports it. Only a later run may be unaware of the loss.
+            state = next;
             isUnclean = true;
         }
+    }
+
+    /** Returns the logs that may have lost records. Begins the run, because that records the missing directories. */
+    public synchronized List<TopicPartition> lostLogs() throws IOException {
+        beginRun();
+        return state.lostLogs().stream()
+                .map(LogDirectories::parse)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    synchronized void foundCorrupt(TopicPartition partition) {
+        corrupt.add(partition);
+    }
+
+    public synchronized List<TopicPartition> corruptLogs() {
+        return List.copyOf(corrupt);
     }
 
     /** Prevents the shutdown from being marked clean. */

@@ -1,0 +1,204 @@
+package io.tidemark.conductor;
+
+import io.tidemark.conductor.RoleDriver.Fault;
+import io.tidemark.conductor.cluster.CoordinationCalls;
+import io.tidemark.conductor.cluster.StoredPartition;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.Txn;
+import io.tidemark.coordination.TxnResult;
+import io.tidemark.image.BrokerRegistration;
+import io.tidemark.image.TopicState;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.MetadataFormatException;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the fault of one log in its partition state, by marking this broker's entry as {@link Replica#LOST} (R7e). The
+ * broker's registration does not change, so its other partitions are not affected. A mark only ever takes a replica out
+ * of an election, so it is safe at any time, also without a registration.
+ */
+final class LogFaults implements MaintenanceAgent.FaultReporter {
+    private final int brokerId;
+    private final CoordinationCalls calls;
+    private final Coordination coordination;
+
+    LogFaults(int brokerId, CoordinationCalls calls, Coordination coordination) {
+        this.brokerId = brokerId;
+        this.calls = calls;
+        this.coordination = coordination;
+    }
+
+    /**
+     * Returns whether the replica must be marked. A log that can still turn out complete keeps its entry unless that
+     * stands in the way of another replica, because only an unclean election could give the entry back.
+     */
+    boolean mustMark(Fault fault, StoredPartition partition, Map<Integer, BrokerRegistration> brokers) {
+        PartitionState state = partition.state();
+        Stream<Replica> others = Stream.concat(state.isr().stream(), state.elr().stream())
+                .filter(member -> member.broker() != brokerId && !member.isLost());
+        return switch (fault) {
+            case LOST -> true;
+            case REJECTED ->
+                others.findAny().isPresent()
+                        || (partition.topic().config().isUncleanElectionAllowed()
+                                && state.assignment().size() > 1);
+            case UNAVAILABLE ->
+                state.leader().broker() == brokerId
+                        && others.anyMatch(member -> isIntact(member, brokers.get(member.broker())));
+        };
+    }
+
+    private static boolean isIntact(Replica member, @Nullable BrokerRegistration broker) {
+        return broker != null && broker.isRunning() && member.incarnation() >= broker.intactSince();
+    }
+
+    /** Reads the current state of a partition; empty if it does not exist. */
+    void read(TopicState topic, PartitionId id, Consumer<Optional<StoredPartition>> then, Consumer<Throwable> failed) {
+        get(
+                MetadataKeys.partitionState(topic.name(), id),
+                found -> then.accept(found.map(entry -> new StoredPartition(
+                        topic,
+                        id,
+                        MetadataJson.decodePartition(entry.key().path(), entry.value()),
+                        StoredPartition.stateVersion(entry.version())))),
+                failed);
+    }
+
+    /** Replaces a partition state. The result is empty if the state has changed since it was read. */
+    void write(
+            StoredPartition from,
+            PartitionState next,
+            Consumer<Optional<StoredPartition>> then,
+            Consumer<Throwable> failed) {
+        Key key = MetadataKeys.partitionState(from.topic().name(), from.id());
+        Txn txn = Txn.builder()
+                .update(key, MetadataJson.encode(next), from.expected())
+                .build();
+        calls.then(
+                coordination.commit(txn),
+                result -> then.accept(
+                        result instanceof TxnResult.Committed committed
+                                ? Optional.of(
+                                        from.with(next, committed.versions().get(0)))
+                                : Optional.empty()),
+                failed);
+    }
+
+    private void get(Key key, Consumer<Optional<Entry>> then, Consumer<Throwable> failed) {
+        calls.then(
+                coordination.get(key, ReadMode.LINEARIZABLE),
+                found -> {
+                    try {
+                        then.accept(found);
+                    } catch (MetadataFormatException unreadable) {
+                        failed.accept(unreadable);
+                    }
+                },
+                failed);
+    }
+
+    /** Runs before the broker registers, because the controller could otherwise elect one of these logs. */
+    @Override
+    public CompletionStage<List<TopicPartition>> report(Map<TopicPartition, Fault> faults, long nextIncarnation) {
+        Report report = new Report(faults.size(), nextIncarnation);
+        // Continues on the conductor's thread.
+        calls.then(CompletableFuture.completedStage(faults), all -> all.forEach(report::begin), report::fail);
+        return report.result;
+    }
+
+    private final class Report {
+        private final CompletableFuture<List<TopicPartition>> result = new CompletableFuture<>();
+        private final List<TopicPartition> reported = new ArrayList<>();
+        private final long nextIncarnation;
+        private int remaining;
+
+        private Report(int logs, long nextIncarnation) {
+            this.remaining = logs;
+            this.nextIncarnation = nextIncarnation;
+        }
+
+        /** Looks the topic up by name, because a missing directory has no topic id. */
+        private void begin(TopicPartition log, Fault fault) {
+            get(
+                    MetadataKeys.topic(log.topic()),
+                    found -> {
+                        if (found.isEmpty()
+                                || MetadataJson.isNoTopic(found.get().value())) {
+                            done(log, fault);
+                            return;
+                        }
+                        TopicState topic = MetadataJson.decodeTopic(
+                                found.get().key().path(), found.get().value());
+                        read(
+                                topic,
+                                new PartitionId(topic.topicId(), log.partition()),
+                                stored -> stored.filter(partition -> isAffected(partition, fault))
+                                        .ifPresentOrElse(
+                                                partition -> mark(log, fault, partition), () -> done(log, fault)),
+                                this::fail);
+                    },
+                    this::fail);
+        }
+
+        /**
+         * A replica without an entry needs no new epoch, because the incarnation that has fetched cannot join the ISR
+         * any more. An entry of the next incarnation comes from a rebuild, which has seen the log as it is now.
+         */
+        private boolean isAffected(StoredPartition partition, Fault fault) {
+            long entry = partition.state().entryOf(brokerId);
+            return entry > Replica.LOST && entry < nextIncarnation && mustMark(fault, partition, Map.of());
+        }
+
+        private void mark(TopicPartition log, Fault fault, StoredPartition partition) {
+            write(
+                    partition,
+                    partition.state().withLostReplica(brokerId),
+                    written -> {
+                        if (written.isPresent()) {
+                            done(log, fault);
+                        } else {
+                            begin(log, fault);
+                        }
+                    },
+                    this::fail);
+        }
+
+        private void done(TopicPartition log, Fault fault) {
+            if (fault == Fault.LOST) {
+                reported.add(log);
+            }
+            countDown();
+        }
+
+        /** An unreadable state cannot be marked, and must not keep the broker from starting. */
+        private void fail(Throwable cause) {
+            if (cause instanceof MetadataFormatException) {
+                countDown();
+            } else {
+                result.completeExceptionally(cause);
+            }
+        }
+
+        private void countDown() {
+            if (--remaining == 0) {
+                result.complete(List.copyOf(reported));
+            }
+        }
+    }
+}
