@@ -115,7 +115,23 @@ final class CorruptionScenarios {
         scenario.restart(a);
     }
 
-    // I-12, D-13: a killed broker's log is deleted before it restarts. It is still listed when the leader dies.
+    // every broker loses one log, each of another partition.
+    @Setup(partitions = 3)
+    void shouldElectIntactReplicasOfBrokersThatHaveLostOtherLogs(Scenario scenario) {
+        scenario.commit(30);
+        scenario.runFor(120 * SECOND_NS);
+        scenario.cluster.brokers().forEach(scenario::kill);
+        int partition = 0;
+        for (SimBroker broker : scenario.cluster.brokers()) {
+            scenario.deleteLog(broker, partition++);
+        }
+        scenario.cluster.brokers().forEach(scenario::restart);
+        scenario.commit(30);
+    }
+
+    // I-12, D-13: a killed broker's log is deleted before it restarts. It is still listed when the leader dies. The
+    // other partition keeps the directory from looking emptied.
+    @Setup(partitions = 2)
     void shouldNotElectABrokerWhoseLogWasDeleted(Scenario scenario) {
         SimBroker a = scenario.leader();
         SimBroker b = scenario.replica(0, a);
@@ -127,7 +143,7 @@ final class CorruptionScenarios {
         scenario.awaitInSync(c, false);
         scenario.kill(b);
         scenario.awaitInSync(b, false);
-        scenario.deleteLog(b);
+        scenario.deleteLog(b, 0);
         scenario.cut(a, b);
         scenario.restart(b);
         scenario.kill(a);

@@ -72,6 +72,7 @@ final class DirectoryFaults implements FaultFamily {
 
     private boolean corruptFiles(Fault fault, SimBroker broker) {
         processes.kill(broker);
+        cluster.oracle().onDirectoryDoubted(broker);
         if (broker.corruptFiles(new SplittableRandom(fault.atNs())) > 0) {
             nemesis.reached("derived files corrupted");
         }

@@ -6,6 +6,7 @@ import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
 /** Disk faults: I/O errors, a full disk and bit rot. */
@@ -26,13 +27,13 @@ final class DiskFaults implements FaultFamily {
 
     @Override
     public boolean inject(Fault fault, SimBroker broker) {
+        if (fault.kind() == Fault.Kind.ROT) {
+            return broker.isRunning() && rot(fault, broker);
+        }
         // After a failed write or fsync, the broker may have lost data.
         boolean mayLose = fault.kind() != Fault.Kind.DISK_FULL;
         if (!broker.isRunning() || (mayLose && !nemesis.leavesIntactMember(broker))) {
             return false;
-        }
-        if (fault.kind() == Fault.Kind.ROT) {
-            return rot(fault, broker);
         }
         FaultyFileSystem disk = broker.disk();
         int nth = 1 + fault.number() % 20;
@@ -75,6 +76,10 @@ final class DiskFaults implements FaultFamily {
     /** Corrupts the first batch of a sealed segment, unless it has been truncated or deleted. */
     private boolean rot(Fault fault, SimBroker broker) {
         int partition = fault.number() % cluster.world().parameters().partitions();
+        // Only this partition needs another intact replica.
+        if (!nemesis.leavesIntactMember(broker, List.of(cluster.oracle().model(partition)))) {
+            return false;
+        }
         Mirror mirror = cluster.oracle().mirror(broker.id, partition);
         long offset = broker.closedOffset(partition, fault.number() / 7);
         SeenBatch batch = offset < 0 ? null : mirror.at(offset);

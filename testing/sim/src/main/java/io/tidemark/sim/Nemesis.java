@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -68,7 +69,11 @@ final class Nemesis {
 
     /** Returns whether every partition keeps an intact ISR member if this broker loses data. */
     boolean leavesIntactMember(SimBroker broker) {
-        for (PartitionModel model : cluster.oracle().models().values()) {
+        return leavesIntactMember(broker, cluster.oracle().models().values());
+    }
+
+    boolean leavesIntactMember(SimBroker broker, Collection<PartitionModel> partitions) {
+        for (PartitionModel model : partitions) {
             SeenRecord record = model.record;
             if (record == null) {
                 return false;

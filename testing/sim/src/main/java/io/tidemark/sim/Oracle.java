@@ -35,6 +35,9 @@ final class Oracle implements SimBroker.Listener {
     /** The last incarnation of each broker before its directory was replaced. */
     private final Map<Integer, Long> replacedAfter = new TreeMap<>();
 
+    /** The same before a power failure, or before the directory's own files were corrupted. */
+    private final Map<Integer, Long> doubtedUpTo = new TreeMap<>();
+
     private final Set<Integer> struck = new TreeSet<>();
     private final Sometimes sometimes = new Sometimes();
     private final AdminModel admin = new AdminModel(sometimes);
@@ -235,6 +238,7 @@ final class Oracle implements SimBroker.Listener {
                         "K-02",
                         "an incarnation did not grow: broker=" + broker + ", before=" + before + ", now=" + seen);
             }
+            checkStillElectable(broker, seen);
         } else if (path.startsWith("/brokers/to")) {
             boolean isLoaded = path.startsWith("/brokers/topics/" + SimClient.TOPIC + "/");
             admin.put(path, entry.valueText(), registered, !isLoaded);
@@ -247,6 +251,31 @@ final class Oracle implements SimBroker.Listener {
         } else if (path.equals("/controller_epoch")) {
             onEpoch(entry.valueText().strip());
         }
+    }
+
+    /**
+     * Checks that a registration gives up an entry only after a fault of the whole directory (R-06). Convergence then
+     * requires a leader for its partition, without an unclean election.
+     */
+    private void checkStillElectable(int broker, SeenBroker process) {
+        long doubted = Math.max(doubtedUpTo.getOrDefault(broker, 0L), replacedAfter.getOrDefault(broker, 0L));
+        for (PartitionModel model : models.values()) {
+            long entry = model.record == null ? -1 : model.record.entryOf(broker);
+            Mirror mirror = mirror(broker, model.partition);
+            boolean isIntact = mirror.end() > 0 && !mirror.lost && !mirror.mayLackUnflushed && mirror.rotten == null;
+            if (isIntact && entry > doubted && entry < process.storedSince()) {
+                throw new SimViolation(
+                        "R-06",
+                        "an intact replica is no longer electable: broker=" + broker + ", registration=" + process
+                                + ", partition=" + model.partition + ", " + model.record);
+            }
+        }
+    }
+
+    /** Called after a fault that can affect any log of the broker. */
+    void onDirectoryDoubted(SimBroker broker) {
+        SeenBroker last = known.get(broker.id);
+        doubtedUpTo.put(broker.id, last == null ? 0 : last.incarnation());
     }
 
     /** A freeze replaces the epoch with a text, and an abort restores it. */
@@ -294,6 +323,8 @@ final class Oracle implements SimBroker.Listener {
             boolean isLoss = next.isLossy() && next.leaderEpoch() > before.leaderEpoch();
             RecordRules.checkStep(
                     model.partition, before, next, isLoss ? intact(model.partition) : registered, sometimes);
+        }
+        if (before != null && !before.isMarkedIn(next)) {
             for (SimBroker broker : cluster.brokers()) {
                 mirror(broker.id, model.partition).released |= before.isHolder(broker.id) && !next.isHolder(broker.id);
             }
@@ -463,6 +494,7 @@ final class Oracle implements SimBroker.Listener {
 
     /** Called just before a power failure. */
     void onPowerLost(SimBroker broker) {
+        onDirectoryDoubted(broker);
         mirrors(broker.id).forEach(mirror -> {
             logs.checkFlushed(mirror);
             mirror.lost = true;

@@ -46,6 +46,10 @@ final class RecordRules {
         if (next.controllerEpoch() < before.controllerEpoch()) {
             throw new SimViolation("C-01", "a deposed controller wrote: " + where);
         }
+        if (before.isMarkedIn(next)) {
+            sometimes.reached("replica marked as lost");
+            return;
+        }
         checkMove(before, next, where, sometimes);
         boolean leaderChanged = !next.leader().equals(before.leader());
         // Removing a replica also starts an epoch, because its earlier fetches describe a deleted log.

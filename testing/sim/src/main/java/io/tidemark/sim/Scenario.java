@@ -194,9 +194,9 @@ final class Scenario implements AutoCloseable {
     }
 
     /** The broker must be dead. */
-    void deleteLog(SimBroker broker) {
-        broker.deleteLog(0);
-        Mirror log = log(broker);
+    void deleteLog(SimBroker broker, int partition) {
+        broker.deleteLog(partition);
+        Mirror log = cluster.oracle().mirror(broker.id, partition);
         log.lost = true;
         log.mayLackUnflushed = true;
         log.flushed = 0;

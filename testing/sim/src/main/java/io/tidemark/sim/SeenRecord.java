@@ -3,6 +3,8 @@ package io.tidemark.sim;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,6 +97,30 @@ record SeenRecord(
                 && next.target.equals(target)
                 && next.durability.equals(durability)
                 && next.minIsr == minIsr;
+    }
+
+    /** Returns whether the only change is that one member marks its entry as lost, in a new epoch (R7e). */
+    boolean isMarkedIn(SeenRecord next) {
+        return Stream.concat(isr.stream(), elr.stream())
+                .anyMatch(member ->
+                        member.incarnation() > 0 && marked(member.broker()).isSameInNextEpoch(next));
+    }
+
+    private SeenRecord marked(int broker) {
+        UnaryOperator<Member> mark = member -> member.broker() == broker ? new Member(broker, 0) : member;
+        return new SeenRecord(
+                assignment,
+                mark.apply(leader),
+                leaderEpoch,
+                partitionEpoch,
+                isr.stream().map(mark).toList(),
+                elr.stream().map(mark).toList(),
+                minIsr,
+                durability,
+                controllerEpoch,
+                target,
+                lossEpoch,
+                lossFrom);
     }
 
     /** Returns whether the broker is a current or target replica. */

@@ -8,6 +8,7 @@ import static io.tidemark.sim.CorruptionScenarios.log;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -48,6 +49,73 @@ final class CorruptionScenariosTest {
         scenario.commit(1);
         scenario.await("a new log", () -> !before.equals(scenario.log(follower).log));
         scenario.awaitInSync(follower, true);
+    }
+
+    //
+    @Test
+    @Setup(partitions = 4)
+    void shouldKeepTheOtherPartitionsOfACorruptLeader(Scenario scenario) {
+        SimBroker leader = scenario.leader();
+        closeSegment(scenario, leader);
+        List<SeenRecord> before = otherStates(scenario);
+        SeenBroker registration = scenario.cluster.oracle().lastIncarnation(leader.id);
+
+        scenario.corrupt(leader, 10);
+        scenario.awaitOtherLeader(leader);
+        scenario.awaitInSync(leader, true);
+
+        assertEquals(before, otherStates(scenario));
+        assertEquals(registration, scenario.cluster.oracle().lastIncarnation(leader.id));
+    }
+
+    // I-12: the process and the controller die before the mark has reached the coordination store.
+    @Test
+    @Setup(partitions = 2, minIsr = 1)
+    void shouldMarkALogThatFailedJustBeforeACrash(Scenario scenario) {
+        SimBroker a = scenario.leader();
+        SimBroker b = scenario.replica(0, a);
+        closeSegment(scenario, a);
+        SimCoordination writes = scenario.process(a).coordination;
+        writes.holdRecords();
+        scenario.corrupt(a, 10);
+        scenario.await("the mark is in flight", () -> writes.heldCommits() > 0);
+        scenario.runFor(SECOND_NS);
+        scenario.cluster.brokers().forEach(scenario::kill);
+        assertTrue(scenario.record().entryOf(a.id) > 0);
+
+        scenario.restart(a);
+        assertEquals(0, scenario.record().entryOf(a.id));
+        scenario.await(
+                "it leads the other partition",
+                () -> scenario.cluster.oracle().mirror(a.id, 1).role.equals("LEADER"));
+        scenario.restart(b);
+        scenario.awaitLeader(b);
+    }
+
+    // the election of the corrupt log would drop the intact replicas from the ISR.
+    @Test
+    @Setup(minIsr = 1, fsynced = true)
+    void shouldNotElectALogThatRecoveryHasFoundCorrupt(Scenario scenario) {
+        SimBroker a = scenario.leader();
+        SimBroker b = scenario.replica(0, a);
+        scenario.commit(30);
+        scenario.runFor(120 * SECOND_NS);
+        scenario.cluster.brokers().forEach(scenario::kill);
+        scenario.corrupt(a, 10);
+
+        scenario.restart(a);
+        scenario.runFor(20 * SECOND_NS);
+        scenario.restart(b);
+
+        scenario.awaitLeader(b);
+        scenario.awaitInSync(a, true);
+    }
+
+    private static List<SeenRecord> otherStates(Scenario scenario) {
+        return scenario.cluster.oracle().models().values().stream()
+                .skip(1)
+                .map(model -> model.record)
+                .toList();
     }
 
     // D-04, FSYNCED: the last complete copy is corrupt. Its broker keeps running, and refetches the log after an

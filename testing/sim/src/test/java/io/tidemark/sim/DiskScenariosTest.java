@@ -33,7 +33,7 @@ final class DiskScenariosTest {
         assertEquals(leader, scenario.leader());
     }
 
-    // Below min ISR, the failed member stays eligible until it starts a new incarnation.
+    // Below min ISR, the failed member stays in the ELR, marked as lost.
     @Test
     @Setup(replicationFactor = 2, fsynced = true)
     void shouldNotWaitForeverForAFailedMemberThatStaysEligible(Scenario scenario) {
