@@ -286,6 +286,19 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
+     * Returns whether the broker is healthy, and whether it is ready. Never blocks.
+     *
+     * <p>A broker that has started is healthy at once. It is ready when each replica that it had at its start has been
+     * in the ISR once. In a rolling restart, stop the next broker only then. Readiness skips offline partitions, so
+     * brokers can also start one after the other.
+     *
+     * @return what {@code /health} and {@code /ready} report, with the reason
+     */
+    public BrokerHealth health() {
+        return lifecycle.probes().both();
+    }
+
+    /**
      * Returns the partitions that this broker currently leads.
      *
      * @return an immutable snapshot; empty unless the broker is running
@@ -371,7 +384,7 @@ public final class Broker implements AutoCloseable {
 
     private void stop(boolean isClean) {
         lifecycle.requireCloser();
-        lifecycle.http().ifPresent(BrokerHttp::brokerStopping);
+        lifecycle.probes().brokerStopping();
         sampler.close();
         if (isClean) {
             lifecycle.releaseLeaderships();

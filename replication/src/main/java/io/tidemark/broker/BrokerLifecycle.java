@@ -4,6 +4,7 @@ import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.broker.internal.DiskProbe;
 import io.tidemark.broker.internal.FlushAgent;
+import io.tidemark.broker.internal.Probes;
 import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.broker.internal.ProtocolListenerProvider;
 import io.tidemark.broker.internal.http.BrokerHttp;
@@ -57,6 +58,7 @@ final class BrokerLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerLifecycle.class);
 
     private final BrokerMonitor monitor;
+    private final Probes probes;
     private final NanoClock nanoClock = SystemDependencies.nanoClock();
     private BrokerConfig config;
     private final StoreClients stores;
@@ -83,6 +85,7 @@ final class BrokerLifecycle {
     BrokerLifecycle(BrokerConfig config, BrokerMonitor monitor) {
         this.monitor = monitor;
         this.config = config;
+        probes = new Probes(monitor::state, () -> agents);
         stores = new StoreClients(
                 config, this::coordinationThrew, stopped -> fail(String.valueOf(stopped.getMessage()), stopped));
         embedded = stores.embedded();
@@ -173,10 +176,7 @@ final class BrokerLifecycle {
     private void startHttp() {
         if (!config.httpListen().isEmpty()) {
             http = new BrokerHttp(
-                    config,
-                    monitor::state,
-                    this::ensembleMembers,
-                    thrown -> fail("the HTTP server has failed", thrown));
+                    config, probes, this::ensembleMembers, thrown -> fail("the HTTP server has failed", thrown));
             http.start();
         }
     }
@@ -235,6 +235,10 @@ final class BrokerLifecycle {
 
     BrokerMetrics metrics() {
         return Objects.requireNonNull(metrics, "the broker was not started");
+    }
+
+    Probes probes() {
+        return probes;
     }
 
     Optional<BrokerHttp> http() {

@@ -39,7 +39,7 @@ public record BrokerState(Status status, String reason, Optional<Throwable> caus
         Objects.requireNonNull(cause, "cause");
     }
 
-    /** Returns whether the status is {@code RUNNING}. */
+    /** Returns whether the status is {@code RUNNING}. For a probe, use {@link Broker#health}. */
     public boolean isRunning() {
         return status == Status.RUNNING;
     }

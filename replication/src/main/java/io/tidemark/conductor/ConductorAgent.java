@@ -10,6 +10,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.ConductorProxy;
 import io.tidemark.pipeline.LaneAgent;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * that other brokers take over.
  *
  * <p><b>Threading:</b> any thread may call the methods of {@link ConductorProxy}, {@link #image}, {@link #lease},
- * {@link #started}, {@link #counters}, {@link #lastFailure} and {@link #resign}. The others belong to the agent's
- * thread unless documented otherwise.
+ * {@link #started}, {@link #catchUp}, {@link #counters}, {@link #lastFailure} and {@link #resign}. The others belong to
+ * the agent's thread unless documented otherwise.
  */
 public final class ConductorAgent implements Agent, ConductorProxy {
     private final ConductorContext context;
@@ -37,6 +38,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final ConductorQueue queue;
     private final ConductorEventLogger log;
     private final ConductorWatchdog watchdog;
+    private final CatchUp catchUp;
     private final FirstFailure failure;
     private final String laneFailure;
     private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -59,6 +61,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         this.failure = context.observer().firstFailure();
         this.laneFailure = "the lane has failed";
         this.watchdog = new ConductorWatchdog(queue::drains, context, state.lease(), log);
+        this.catchUp = new CatchUp(context.identity().brokerId(), this::replicaSizes);
     }
 
     /** Sets the lanes and the advertised port. Must be called before the agent's thread starts. */
@@ -88,6 +91,17 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     /** Completes when the broker is registered and has its roles; fails if it cannot join the cluster. */
     public CompletionStage<Void> started() {
         return started;
+    }
+
+    /** Returns whether the broker has caught up since its start. */
+    public CatchUp.Status catchUp() {
+        return catchUp.status();
+    }
+
+    private Map<PartitionId, Long> replicaSizes() {
+        Map<PartitionId, Long> sizes = new HashMap<>();
+        lanes.forEach(lane -> lane.addReplicaSizes(sizes));
+        return sizes;
     }
 
     /**
@@ -140,9 +154,17 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         count += current.tick();
         if (!started.isDone() && current.isReady()) {
             state.view().publish();
+            // A broker without replicas is ready when its start returns.
+            checkCatchUp(current);
             started.complete(null);
+        } else if (started.isDone() && current.isServing()) {
+            checkCatchUp(current);
         }
         return count;
+    }
+
+    private void checkCatchUp(ControlPlane current) {
+        catchUp.tick(image(), state.lease().incarnation(), current.nowNs());
     }
 
     /** Blocks until there is work. Called by the idle strategy. */

@@ -45,6 +45,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -92,7 +93,7 @@ public final class BrokerAgents {
             ConductorObserver monitor) {
         this.store = store;
         stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
-        this.coordination = new CountedCoordination(stores);
+        this.coordination = new CountedCoordination(config.brokerId(), stores);
         ensemble = new EnsembleView(this.coordination, this.coordination::isConnected);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
         portOverride = config.advertisedPort();
@@ -124,7 +125,7 @@ public final class BrokerAgents {
                 throttle));
         maintenance.eachCycle(nowNs -> {
             conductor.checkLiveness(nowNs);
-            this.coordination.renewWatches(nowNs);
+            this.coordination.maintainWatches(nowNs);
         });
         groups = new GroupSettings(
                 config.offsetsRetention().toMillis(),
@@ -297,6 +298,11 @@ public final class BrokerAgents {
     /** Returns whether the broker has a working session in that store. Thread-safe. */
     public boolean isConnected() {
         return coordination.isConnected();
+    }
+
+    /** Returns why the broker has had no working watches for too long, or empty. Thread-safe. */
+    public Optional<String> watchProblem() {
+        return coordination.watchProblem();
     }
 
     public EnsembleView ensemble() {

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class CountedCoordination implements Coordination {
     private final Coordination client;
     private final RenewedWatches renewed;
+    private final WatchHealth watchHealth;
     private final LongAdder reads = new LongAdder();
     private final LongAdder writes = new LongAdder();
     private final LongAdder watches = new LongAdder();
@@ -35,13 +36,21 @@ final class CountedCoordination implements Coordination {
     private volatile @Nullable Session confirmed;
 
     /** Wraps a client; {@link #close} closes it. */
-    CountedCoordination(Coordination client) {
+    CountedCoordination(int brokerId, Coordination client) {
         this.client = client;
         this.renewed = new RenewedWatches(client);
+        this.watchHealth = new WatchHealth(brokerId);
     }
 
-    void renewWatches(long nowNs) {
+    /** Renews the watches that are due, and checks that all of them work. Called by one thread. */
+    void maintainWatches(long nowNs) {
         renewed.tick(nowNs);
+        Session latest = session;
+        watchHealth.tick(renewed.interruption(), latest != null && isConnected() ? latest.ttl() : null, nowNs);
+    }
+
+    Optional<String> watchProblem() {
+        return watchHealth.problem();
     }
 
     boolean isConnected() {
@@ -50,7 +59,7 @@ final class CountedCoordination implements Coordination {
     }
 
     void addTo(Map<String, Long> counters) {
-        counters.put("coordination.connected", isConnected() ? 1L : 0L);
+        counters.put("coordination.connected", isConnected() && watchProblem().isEmpty() ? 1L : 0L);
         counters.put("coordination.reads", reads.sum());
         counters.put("coordination.writes", writes.sum());
         counters.put("coordination.watches", watches.sum());

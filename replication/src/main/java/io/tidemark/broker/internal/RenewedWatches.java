@@ -5,6 +5,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -42,13 +43,27 @@ final class RenewedWatches {
         }
     }
 
+    /** Returns why one of the watches does not work, or null if all of them do. */
+    @Nullable
+    Throwable interruption() {
+        for (Renewed watch : open) {
+            Optional<Throwable> cause = watch.interruption();
+            if (cause.isPresent()) {
+                return cause.get();
+            }
+        }
+        return null;
+    }
+
     /** Presents successive watches as one. */
     private final class Renewed implements Watch {
         private final Key dir;
         private final WatchListener listener;
         private final CompletionStage<@Nullable Void> ready;
-        /** Guarded by this, as is {@link #isClosed}. */
-        private Watch current;
+        /** Why the previous watch did not work. A renewal ends an interruption only with its snapshot. */
+        private volatile @Nullable Throwable inherited;
+        /** Changed under the lock of this, which also guards {@link #isClosed}. */
+        private volatile Watch current;
 
         private boolean isClosed;
         /** Used only by {@link #tick}. */
@@ -74,12 +89,9 @@ final class RenewedWatches {
         }
 
         private void renew() {
-            Watch last;
-            synchronized (this) {
-                last = current;
-            }
+            inherited = interruption().orElse(null);
             // Waits for the listener, which may be closing this watch.
-            last.close();
+            current.close();
             synchronized (this) {
                 if (isClosed) {
                     return;
@@ -95,6 +107,16 @@ final class RenewedWatches {
         @Override
         public CompletionStage<@Nullable Void> ready() {
             return ready;
+        }
+
+        @Override
+        public Optional<Throwable> interruption() {
+            Watch watch = current;
+            Optional<Throwable> own = watch.interruption();
+            Throwable earlier = inherited;
+            boolean isWaiting =
+                    earlier != null && !watch.ready().toCompletableFuture().isDone();
+            return own.isEmpty() && isWaiting ? Optional.ofNullable(earlier) : own;
         }
 
         @Override

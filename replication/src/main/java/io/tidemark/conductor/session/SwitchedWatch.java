@@ -6,6 +6,7 @@ import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -21,7 +22,9 @@ final class SwitchedWatch implements Watch {
     /** Guarded by this, as are the fields below. */
     private @Nullable StoreBinding binding;
 
-    private @Nullable Watch current;
+    /** Also read without the lock. */
+    private volatile @Nullable Watch current;
+
     private boolean isClosed;
 
     SwitchedWatch(Key dir, WatchListener listener, Consumer<SwitchedWatch> onClosed) {
@@ -69,6 +72,12 @@ final class SwitchedWatch implements Watch {
     @Override
     public CompletionStage<@Nullable Void> ready() {
         return ready;
+    }
+
+    @Override
+    public Optional<Throwable> interruption() {
+        Watch watch = current;
+        return watch == null ? Optional.empty() : watch.interruption();
     }
 
     @Override

@@ -1,8 +1,11 @@
 package io.tidemark.broker.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
@@ -12,6 +15,9 @@ import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.coordination.spi.CallbackExecutor;
+import io.tidemark.coordination.spi.WatchFeed;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -68,6 +74,30 @@ class RenewedWatchesTest {
         assertEquals(List.of(0, 1), snapshots);
         create(Key.of("/a/c"));
         assertEquals(List.of(Key.of("/a/c")), changed);
+    }
+
+    @Test
+    void shouldKeepAnInterruptionUntilTheRenewedWatchHasItsSnapshot() {
+        CoordinationConfig config =
+                CoordinationConfig.builder().callbackExecutor(Runnable::run).build();
+        List<WatchFeed> feeds = new ArrayList<>();
+        RenewedWatches rejected = new RenewedWatches((Coordination) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Coordination.class}, (proxy, method, arguments) -> {
+                    feeds.add(new WatchFeed(DIR, listener, config, new CallbackExecutor(config), closed -> {}));
+                    return feeds.get(feeds.size() - 1);
+                }));
+        Watch watch = rejected.open(DIR, listener);
+        rejected.tick(0);
+        assertNull(rejected.interruption());
+        Throwable denied = new AccessDeniedException("no permission");
+        feeds.get(0).refuse(denied);
+        rejected.tick(RenewedWatches.RENEWAL_INTERVAL_NS);
+        assertSame(denied, rejected.interruption());
+
+        feeds.get(1).snapshot(new Listing(1, List.of()));
+        assertNull(rejected.interruption());
+        watch.close();
+        assertNull(rejected.interruption());
     }
 
     @Test

@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
-import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.GroupSeries;
+import io.tidemark.broker.internal.Probes;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
@@ -50,7 +50,7 @@ public final class BrokerHttp {
     private static final String CLUSTER = "/api/cluster";
 
     private final BrokerConfig config;
-    private final Supplier<BrokerState> state;
+    private final Probes probes;
     private final Supplier<List<EnsembleMember>> ensemble;
     private final Consumer<Throwable> onFailure;
     private final HttpReply page = StatusPage.load();
@@ -59,16 +59,15 @@ public final class BrokerHttp {
     private final ScheduledExecutorService worker;
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private volatile Map<String, SharedRenderer> renderers = Map.of();
-    private volatile boolean isBrokerStopping;
 
     /** Opens nothing until {@link #start}. {@code onFailure} receives the error that has closed the port. */
     public BrokerHttp(
             BrokerConfig config,
-            Supplier<BrokerState> state,
+            Probes probes,
             Supplier<List<EnsembleMember>> ensemble,
             Consumer<Throwable> onFailure) {
         this.config = config;
-        this.state = state;
+        this.probes = probes;
         this.ensemble = ensemble;
         this.onFailure = onFailure;
         configured = HttpAddress.parse(config.httpListen());
@@ -150,7 +149,7 @@ public final class BrokerHttp {
                     history.update(current, nowMs);
                     var topics = new TopicStatus(settings, local.replicaSizes(), local.topicTraffic());
                     var self = new ClusterStatus.Self(
-                            config.brokerId(), startTimeMs, state.get(), broker.counters(), topics, ensemble.get());
+                            config.brokerId(), startTimeMs, broker.state(), broker.counters(), topics, ensemble.get());
                     return new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs).reply();
                 });
         renderers = Map.of(METRICS, metrics, CLUSTER, cluster);
@@ -169,30 +168,23 @@ public final class BrokerHttp {
         return completedStage(
                 switch (path) {
                     case "/" -> page;
-                    case "/health" -> health();
+                    case "/health" -> reply(probes.health());
+                    case "/ready" -> reply(probes.readiness());
                     case METRICS, CLUSTER -> HttpReply.error(503, "the broker is starting");
-                    default -> HttpReply.error(404, "not found; use /, /health, /metrics or /api/cluster");
+                    default -> HttpReply.error(404, "not found; use /, /health, /ready, /metrics or /api/cluster");
                 });
     }
 
-    private HttpReply health() {
-        BrokerState current = state.get();
+    private HttpReply reply(Probes.Result probe) {
         List<EnsembleMember> members = ensemble.get();
-        boolean isStopping = isBrokerStopping && current.isRunning();
-        return Json.reply(current.isRunning() && !isStopping ? 200 : 503, json -> {
-            json.writeStringField(
-                    "status", isStopping ? "STOPPING" : current.status().name());
+        return Json.reply(probe.isPassed() ? 200 : 503, json -> {
+            json.writeStringField("status", probe.status());
             json.writeNumberField("brokerId", config.brokerId());
-            json.writeStringField("reason", isStopping ? "the broker is shutting down" : current.reason());
+            json.writeStringField("reason", probe.reason());
             if (!members.isEmpty()) {
                 ClusterStatus.writeEnsemble(json, members);
             }
         });
-    }
-
-    /** Fails health checks from now on. */
-    public void brokerStopping() {
-        isBrokerStopping = true;
     }
 
     /** Closes all sockets and waits for the threads to end. Ignores interrupts. */

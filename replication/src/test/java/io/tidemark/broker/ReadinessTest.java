@@ -1,0 +1,208 @@
+package io.tidemark.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.Producer;
+import io.tidemark.coordination.AccessDeniedException;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.Watch;
+import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.transport.http.HttpAddress;
+import io.tidemark.transport.http.RawHttp;
+import io.tidemark.wire.GroupsTopic;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The health and readiness of real brokers, over HTTP and in Java. */
+final class ReadinessTest {
+    private static final String ANY_PORT = "127.0.0.1:0";
+
+    @TempDir
+    Path root;
+
+    @Test
+    void shouldBeReadyFromTheStartUntilTheCloseBegins() {
+        Broker broker =
+                Broker.start(SingleBroker.config(root).httpListen(ANY_PORT).build());
+        CompletableFuture<List<String>> whileStopping = new CompletableFuture<>();
+        try (broker) {
+            assertProbes(broker, "200 RUNNING", "200 READY");
+            broker.client().admin().createTopic("t", 1, 1);
+            Cluster.await("the leadership", () -> !broker.leaderships().isEmpty());
+            broker.addListener(new BrokerListener() {
+                @Override
+                public void onLeadershipLost(PartitionLeadership lost) {
+                    whileStopping.complete(List.of(probe(broker, "/health"), probe(broker, "/ready")));
+                }
+            });
+        }
+        assertEquals(List.of("503 STOPPING", "503 STOPPING"), whileStopping.getNow(List.of()));
+        assertEquals(new BrokerHealth(false, false, "the broker is closed"), broker.health());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"stopped", "crashed", "wiped"})
+    @Tag("slow")
+    void shouldBeReadyOnlyWhenTheNextBrokerMayStop(String how) throws IOException {
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.startAll(3);
+            Client client = cluster.broker(1).client();
+            create(cluster, client, "t", 2, List.of(1, 2, 3));
+            client.admin().alterConsumerGroupOffsets("g", Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(0)));
+            if (how.equals("crashed")) {
+                cluster.abort(3);
+                cluster.expireSession(3);
+            } else {
+                cluster.close(3);
+            }
+            if (how.equals("wiped")) {
+                Files.move(cluster.directory(3), root.resolve("lost"));
+            }
+            Producer producer = client.producer();
+            writeBacklog(client, producer);
+
+            Broker restarted = cluster.start(3, config -> config.httpListen(ANY_PORT));
+            assertProbes(restarted, "200 RUNNING", "503 CATCHING_UP");
+            Cluster.await("the reason", () -> restarted.health().reason().contains("t-0"));
+            client.admin().clearReplicationThrottle();
+            awaitReady(restarted);
+
+            for (String topic : List.of("t", GroupsTopic.NAME)) {
+                cluster.states(topic)
+                        .values()
+                        .forEach(state -> assertEquals(3, state.isr().size(), topic));
+            }
+            cluster.close(2);
+            producer.send("t", null, new byte[1]).join();
+            assertProbes(restarted, "200 RUNNING", "200 READY");
+        }
+    }
+
+    // Only the last broker to start has all records of t, and only the first has those of u.
+    @Test
+    @Tag("slow")
+    void shouldLetBrokersStartOneAfterTheOther() {
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.startAll(3);
+            Client client = cluster.broker(3).client();
+            create(cluster, client, "t", 1, List.of(3, 2, 1));
+            create(cluster, client, "u", 1, List.of(1));
+            List.of(1, 2).forEach(cluster::close);
+            writeBacklog(client, client.producer());
+            cluster.close(3);
+
+            for (int id = 1; id <= 3; id++) {
+                awaitReady(cluster.start(id));
+                if (id < 3) {
+                    String reason = cluster.broker(id).health().reason();
+                    assertTrue(reason.endsWith("skipped as offline: count=1, partitions=[t-0]"), reason);
+                }
+            }
+            Cluster.await(
+                    "a follower to copy t", () -> !cluster.broker(1).health().isReady());
+            cluster.broker(3).client().admin().clearReplicationThrottle();
+            cluster.running().forEach(ReadinessTest::awaitReady);
+            assertEquals(3, cluster.state("t", 0).isr().size());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldBeUnhealthyWhileItsWatchesAreRejected() {
+        AtomicReference<Throwable> rejection = new AtomicReference<>();
+        try (LocalStore store = LocalStore.create();
+                Coordination real = store.connect(CoordinationConfig.defaults());
+                Broker broker = Broker.start(
+                        SingleBroker.config(root)
+                                .httpListen(ANY_PORT)
+                                .sessionTtl(Cluster.SHORT_TTL)
+                                .build(),
+                        interruptedBy(rejection, real))) {
+            rejection.set(new AccessDeniedException("the certificate has expired"));
+            Cluster.await("the report", () -> broker.health().reason().contains("the certificate has expired"));
+            assertProbes(broker, "503 DEGRADED", "503 DEGRADED");
+            assertEquals(0, broker.counters().get("coordination.connected"));
+
+            rejection.set(null);
+            awaitReady(broker);
+            assertProbes(broker, "200 RUNNING", "200 READY");
+        }
+    }
+
+    private static Coordination interruptedBy(AtomicReference<Throwable> cause, Coordination real) {
+        return proxy(Coordination.class, (client, method, arguments) -> {
+            Object result = method.invoke(real, arguments);
+            return !(result instanceof Watch)
+                    ? result
+                    : proxy(
+                            Watch.class,
+                            (watch, call, none) -> call.getName().equals("interruption")
+                                    ? Optional.ofNullable(cause.get())
+                                    : call.invoke(result, none));
+        });
+    }
+
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    private static void create(Cluster cluster, Client client, String topic, int minIsr, List<Integer> brokers) {
+        client.admin()
+                .createTopic(NewTopic.builder(topic)
+                        .assignment(List.of(brokers))
+                        .minIsr(minIsr)
+                        .build());
+        cluster.awaitSettled(topic);
+    }
+
+    /** No replica copies these records until the throttle is cleared. */
+    private static void writeBacklog(Client client, Producer producer) {
+        for (int i = 0; i < 20; i++) {
+            producer.send("t", null, new byte[500_000]).join();
+        }
+        client.admin().setReplicationThrottle(1);
+    }
+
+    private static void awaitReady(Broker broker) {
+        Cluster.await(
+                "broker " + broker.brokerId() + " is ready",
+                () -> broker.health().isReady());
+    }
+
+    private static void assertProbes(Broker broker, String health, String readiness) {
+        assertEquals(health, probe(broker, "/health"));
+        assertEquals(readiness, probe(broker, "/ready"));
+        BrokerHealth both = broker.health();
+        assertEquals(health.startsWith("200"), both.isHealthy());
+        assertEquals(readiness.startsWith("200"), both.isReady());
+        assertFalse(both.reason().isEmpty());
+    }
+
+    /** Returns the HTTP status and the field {@code status}. */
+    private static String probe(Broker broker, String path) {
+        HttpAddress address = HttpAddress.parse(broker.httpAddress().orElseThrow());
+        var reply = new RawHttp(new InetSocketAddress(address.host(), address.port())).get(path);
+        return reply.status() + " " + reply.body().split("\"", -1)[3];
+    }
+}
