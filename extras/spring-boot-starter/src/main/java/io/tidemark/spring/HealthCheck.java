@@ -1,6 +1,7 @@
 package io.tidemark.spring;
 
 import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerHealth;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
@@ -80,7 +81,7 @@ final class HealthCheck {
                 Client own = clients.getIfUnique();
                 return own != null && own.isFailed()
                         ? new Result("DOWN", Map.of("reason", "the client has failed; see the log"))
-                        : ofBroker(broker.brokerId(), broker.state(), broker.ensembleMembers());
+                        : ofBroker(broker.brokerId(), broker.state(), broker.health(), broker.ensembleMembers());
             };
         }
         Client client = clients.getIfUnique();
@@ -90,16 +91,18 @@ final class HealthCheck {
         return () -> new Result("UNKNOWN", Map.of("reason", "there is no single or primary Broker or Client bean"));
     }
 
-    static Result ofBroker(int brokerId, BrokerState state, List<EnsembleMember> members) {
+    static Result ofBroker(int brokerId, BrokerState state, BrokerHealth health, List<EnsembleMember> members) {
         String status = switch (state.status()) {
-            case RUNNING -> "UP";
+            case RUNNING -> health.isHealthy() ? "UP" : "OUT_OF_SERVICE";
             case STARTING, FENCED -> "OUT_OF_SERVICE";
             case FAILED, CLOSED -> "DOWN";
         };
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("brokerId", brokerId);
         details.put("state", state.status().name());
-        details.put("reason", state.reason());
+        details.put("reason", health.isHealthy() ? state.reason() : health.reason());
+        details.put("ready", health.isReady());
+        details.put("readyReason", health.reason());
         if (!members.isEmpty()) {
             details.put(
                     "ensembleMembers",

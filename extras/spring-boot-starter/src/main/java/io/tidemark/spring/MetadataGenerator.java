@@ -46,8 +46,10 @@ final class MetadataGenerator {
             for (ConfigKey key : keys) {
                 write(json, key.property(), rows.getOrDefault(key.property(), rows.get(key.name())));
             }
-            String health = "management.health.tidemark.enabled";
-            write(json, health, rows.get(health));
+            for (String key : List.of("enabled", "readiness.enabled")) {
+                String health = "management.health.tidemark." + key;
+                write(json, health, rows.get(health));
+            }
             json.writeEndArray();
             json.writeEndObject();
         }

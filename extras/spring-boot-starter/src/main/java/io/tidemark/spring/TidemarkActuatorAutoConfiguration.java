@@ -16,20 +16,36 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
 
-/** Adds a health indicator and meters if the application has Actuator and Micrometer. */
-@AutoConfiguration(after = {TidemarkAutoConfiguration.class, TidemarkMachineAutoConfiguration.class})
+/** Adds the broker to the application's readiness state. With Actuator and Micrometer, adds health and meters too. */
+@AutoConfiguration(
+        after = {TidemarkAutoConfiguration.class, TidemarkMachineAutoConfiguration.class},
+        beforeName = "org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration")
 @Conditional(Conditions.Enabled.class)
 public final class TidemarkActuatorAutoConfiguration {
     private static final String HEALTH_ENABLED =
             "${management.health.tidemark.enabled:${management.health.defaults.enabled:true}}";
 
     TidemarkActuatorAutoConfiguration() {}
+
+    /** Replaces Spring Boot's bean. It is primary because early releases of Spring Boot 3 keep their own beside it. */
+    @Bean
+    @Primary
+    @ConditionalOnBean(Broker.class)
+    @ConditionalOnMissingBean(ApplicationAvailability.class)
+    @ConditionalOnExpression(
+            "${management.health.tidemark.readiness.enabled:${management.health.tidemark.enabled:true}}")
+    ApplicationAvailabilityBean tidemarkAvailability(ObjectProvider<Broker> brokers) {
+        return new BrokerAvailability(brokers);
+    }
 
     /** Health for Spring Boot 3. */
     @Configuration(proxyBeanMethods = false)

@@ -14,15 +14,21 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerHealth;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
+import io.tidemark.client.NewTopic;
+import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.DisposableBean;
@@ -30,6 +36,12 @@ import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
@@ -41,8 +53,10 @@ final class TidemarkAutoConfigurationTest {
     private static final String KAFKA = "spring.kafka.bootstrap-servers";
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(
-                    AutoConfigurations.of(TidemarkAutoConfiguration.class, TidemarkActuatorAutoConfiguration.class));
+            .withConfiguration(AutoConfigurations.of(
+                    ApplicationAvailabilityAutoConfiguration.class,
+                    TidemarkAutoConfiguration.class,
+                    TidemarkActuatorAutoConfiguration.class));
 
     @TempDir
     Path directory;
@@ -207,8 +221,88 @@ final class TidemarkAutoConfigurationTest {
                         }
                         broker.abort();
                         assertEquals("DOWN", health(context));
+                        AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+                        assertTrue(isAccepting(context));
+                        assertFalse(context.containsBean("tidemarkAvailability"));
                     });
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldRefuseTrafficUntilTheBrokerHasCaughtUp() {
+        try (LocalStore store = LocalStore.create();
+                Broker leader = start(1, store);
+                Client client = leader.client()) {
+            try (Broker follower = start(2, store)) {
+                client.admin()
+                        .createTopic(NewTopic.builder("t")
+                                .assignment(List.of(List.of(leader.brokerId(), follower.brokerId())))
+                                .minIsr(1)
+                                .build());
+            }
+            var producer = client.producer();
+            for (int i = 0; i < 20; i++) {
+                producer.send("t", null, new byte[500_000]).join();
+            }
+            client.admin().setReplicationThrottle(1);
+
+            runner.withBean(Broker.class, () -> start(2, store)).run(context -> {
+                AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
+                AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+                assertFalse(isAccepting(context));
+                assertEquals("UP", health(context));
+                assertEquals(
+                        LivenessState.CORRECT,
+                        context.getBean(ApplicationAvailability.class).getLivenessState());
+
+                client.admin().clearReplicationThrottle();
+                TestDeadline.await("readiness", () -> isAccepting(context));
+                AvailabilityChangeEvent.publish(context, ReadinessState.REFUSING_TRAFFIC);
+                assertFalse(isAccepting(context));
+            });
+        }
+    }
+
+    private Broker start(int id, LocalStore store) {
+        return Broker.start(
+                config().brokerId(id)
+                        .dataDirectory(directory.resolve("broker-" + id))
+                        .build(),
+                store.connect(CoordinationConfig.defaults()));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldLeaveReadinessAloneOnRequest() {
+        var base = withBroker();
+        Map.of(
+                        base,
+                        false,
+                        base.withPropertyValues("management.health.tidemark.readiness.enabled=false"),
+                        true,
+                        base.withPropertyValues("management.health.tidemark.enabled=false"),
+                        true,
+                        base.withBean(ApplicationAvailabilityBean.class),
+                        true)
+                .forEach((each, isExpected) -> each.run(context -> {
+                    context.getBean(Broker.class).abort();
+                    AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+                    assertEquals(isExpected, isAccepting(context));
+                }));
+    }
+
+    private static boolean isAccepting(ApplicationContext context) {
+        return context.getBean(ApplicationAvailability.class).getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC;
+    }
+
+    @Test
+    void shouldTakeABrokerWithoutWatchesOutOfService() {
+        var running = new BrokerState(BrokerState.Status.RUNNING, "registered", Optional.empty());
+
+        HealthCheck.Result health = HealthCheck.ofBroker(1, running, new BrokerHealth(false, false, "why"), List.of());
+        assertEquals("OUT_OF_SERVICE", health.status());
+        assertEquals("why", health.details().get("reason"));
     }
 
     @Test
@@ -216,7 +310,8 @@ final class TidemarkAutoConfigurationTest {
         var fenced = new BrokerState(BrokerState.Status.FENCED, "the session expired", Optional.empty());
 
         var member = new EnsembleMember(2, "h2:2181", EnsembleMember.State.DOWN);
-        HealthCheck.Result health = HealthCheck.ofBroker(1, fenced, List.of(member));
+        HealthCheck.Result health =
+                HealthCheck.ofBroker(1, fenced, new BrokerHealth(false, false, fenced.reason()), List.of(member));
         assertEquals("OUT_OF_SERVICE", health.status());
         assertEquals(
                 List.of(Map.of("id", 2, "address", "h2:2181", "state", "DOWN")),
