@@ -101,7 +101,7 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
     @Option(
             names = "--http",
             paramLabel = "HOST:PORT",
-            description = "Serve a read-only status page, /metrics, /health and /api/cluster (default: off).")
+            description = "Serve a read-only status page, /metrics, /health, /ready and /api/cluster (default: off).")
     private @Nullable String http;
 
     @Option(
