@@ -23,6 +23,9 @@ abstract class Campaign {
     private boolean cleaningUp;
     private boolean ended;
     private boolean withdrawn;
+    /** Whether an attempt got through. The candidate may then have a key, which must not be left to block others. */
+    private boolean admitted;
+
     private int conflicts;
     private @Nullable Key awaitedKey;
     private @Nullable Watch watch;
@@ -107,6 +110,10 @@ abstract class Campaign {
 
     private void attempted(@Nullable Outcome outcome, @Nullable Throwable failure) {
         trying = false;
+        if (failure == null) {
+            admitted = true;
+            candidacy.retries().accepted();
+        }
         if (ended) {
             if (outcome instanceof Outcome.Won won) {
                 lead(won.grant());
@@ -131,23 +138,22 @@ abstract class Campaign {
             attempt();
         } else {
             conflicts = 0;
-            attemptAfterPause();
+            candidacy.retries().afterPause(() -> post(this::attempt));
         }
     }
 
     private void failed(Throwable failure) {
         Throwable cause = unwrap(failure);
-        boolean transientFailure = cause instanceof ConnectionLostException || cause instanceof OutcomeUnknownException;
+        admitted |= cause instanceof OutcomeUnknownException;
+        boolean transientFailure = cause instanceof ConnectionLostException
+                || cause instanceof OutcomeUnknownException
+                || (admitted && ElectionRetries.isRejection(cause));
         if (transientFailure && !candidacy.session().state().isFinal()) {
-            attemptAfterPause();
+            candidacy.retries().after(cause, () -> post(this::attempt));
         } else {
             end();
             elected.completeExceptionally(cause);
         }
-    }
-
-    private void attemptAfterPause() {
-        candidacy.retryExecutor().execute(() -> post(this::attempt));
     }
 
     private void lead(HeldLeadership.Grant grant) {

@@ -2,14 +2,14 @@ package io.tidemark.coordination;
 
 import java.util.concurrent.Executor;
 
-/** The parameters of one candidate in an election. Immutable. */
+/** The parameters of one candidate in an election. Thread-safe. */
 final class Candidacy {
     private final Coordination coordination;
     private final Session session;
     private final byte[] info;
     private final Key key;
     private final Key termKey;
-    private final Executor retryExecutor;
+    private final ElectionRetries retries;
 
     Candidacy(Coordination coordination, Session session, byte[] info, Key key, Key termKey, Executor retryExecutor) {
         this.coordination = coordination;
@@ -17,7 +17,7 @@ final class Candidacy {
         this.info = info.clone();
         this.key = key;
         this.termKey = termKey;
-        this.retryExecutor = retryExecutor;
+        this.retries = new ElectionRetries(retryExecutor, key);
     }
 
     Coordination coordination() {
@@ -42,8 +42,7 @@ final class Candidacy {
         return termKey;
     }
 
-    /** Returns an executor that runs each task after the retry backoff. */
-    Executor retryExecutor() {
-        return retryExecutor;
+    ElectionRetries retries() {
+        return retries;
     }
 }

@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class HeldLeadership implements Leadership, WatchListener {
     private final Coordination coordination;
     private final Session session;
-    private final Executor retryExecutor;
+    private final ElectionRetries retries;
     private final Grant grant;
     private final AtomicBoolean over = new AtomicBoolean();
     private final AtomicBoolean resigning = new AtomicBoolean();
@@ -33,7 +32,7 @@ final class HeldLeadership implements Leadership, WatchListener {
     HeldLeadership(Candidacy candidacy, Grant grant) {
         this.coordination = candidacy.coordination();
         this.session = candidacy.session();
-        this.retryExecutor = candidacy.retryExecutor();
+        this.retries = candidacy.retries();
         this.grant = grant;
     }
 
@@ -69,18 +68,29 @@ final class HeldLeadership implements Leadership, WatchListener {
     public CompletionStage<@Nullable Void> resign() {
         if (resigning.compareAndSet(false, true)) {
             end();
-            long created = grant.version().createRevision();
-            new KeyRelease(coordination, grant.key(), created, grant.termKey(), grant.termVersion())
-                    .run()
-                    .whenComplete((gone, failure) -> {
-                        if (failure == null) {
-                            resigned.complete(null);
-                        } else {
-                            resigned.completeExceptionally(failure);
-                        }
-                    });
+            release(false);
         }
         return resigned;
+    }
+
+    /** After a rejection, repeats the deletion in the background, because the key blocks all other candidates. */
+    private void release(boolean wasRejected) {
+        long created = grant.version().createRevision();
+        new KeyRelease(coordination, grant.key(), created, grant.termKey(), grant.termVersion())
+                .run()
+                .whenComplete((gone, failure) -> {
+                    if (failure == null) {
+                        resigned.complete(null);
+                        return;
+                    }
+                    resigned.completeExceptionally(failure);
+                    boolean mayPass = ElectionRetries.isRejection(failure)
+                            || (wasRejected && Campaign.unwrap(failure) instanceof ConnectionLostException);
+                    if (mayPass && !session.state().isFinal()) {
+                        BackgroundFailures.run(
+                                "resigning a leadership", () -> retries.after(failure, () -> release(true)));
+                    }
+                });
     }
 
     private void end() {
@@ -117,9 +127,10 @@ final class HeldLeadership implements Leadership, WatchListener {
                 .get(grant.key(), ReadMode.LINEARIZABLE)
                 .whenComplete((entry, failure) -> runOrResign(() -> {
                     if (failure == null) {
+                        retries.accepted();
                         checkKey(Objects.requireNonNull(entry));
                     } else if (!session.state().isFinal()) {
-                        retryExecutor.execute(this::verify);
+                        retries.after(failure, this::verify);
                     }
                 })));
     }

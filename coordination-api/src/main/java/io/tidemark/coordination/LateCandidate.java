@@ -51,7 +51,7 @@ final class LateCandidate implements WatchListener {
                     if (failure != null && !candidacy.session().state().isFinal()) {
                         BackgroundFailures.run(
                                 "removing the candidate " + candidate,
-                                () -> candidacy.retryExecutor().execute(() -> remove(entry)));
+                                () -> candidacy.retries().after(failure, () -> remove(entry)));
                     }
                 });
     }

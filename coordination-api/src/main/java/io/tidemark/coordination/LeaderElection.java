@@ -101,7 +101,8 @@ public final class LeaderElection {
 
     /**
      * Campaigns until the candidate wins, its session ends or the campaign is cancelled. Retries after a connection
-     * loss. A session may have one campaign or leadership at a time.
+     * loss. A rejection fails the campaign only at its first attempt; later ones are logged and retried with backoff. A
+     * session may have one campaign or leadership at a time.
      *
      * @param session the candidate's session; the campaign and the leadership end with it
      * @param info the value to publish in the leader's key; copied

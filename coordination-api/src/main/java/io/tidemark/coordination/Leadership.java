@@ -36,7 +36,8 @@ public interface Leadership {
      * Resigns, so that another candidate can be elected immediately. {@link #isValid} is false from this call on.
      *
      * @return a stage that completes when the key is deleted. If the service is unreachable it fails like a
-     *     transaction, and the key is deleted when the session ends
+     *     transaction, and the key is deleted when the session ends. After a rejection it fails too, and the deletion
+     *     is retried in the background
      */
     CompletionStage<@Nullable Void> resign();
 }

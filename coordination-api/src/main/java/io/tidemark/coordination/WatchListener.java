@@ -23,6 +23,9 @@ public interface WatchListener {
      */
     void onChanges(List<Change> changes, long revision);
 
-    /** Called when the state may be stale until the next {@link #onSnapshot}. The watch retries automatically. */
+    /**
+     * Called when the state may be stale until the next {@link #onSnapshot}. The watch retries automatically, also
+     * after a rejection. {@link Watch#interruption} lists the causes.
+     */
     default void onDegraded(Throwable cause) {}
 }

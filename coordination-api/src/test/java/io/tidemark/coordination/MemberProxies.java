@@ -34,6 +34,12 @@ public final class MemberProxies implements AutoCloseable {
         return proxies.getOrDefault(client, List.of());
     }
 
+    /** Closes the connections of a client, which can connect again at once. */
+    public void dropConnections(Coordination client) {
+        of(client).forEach(TcpProxy::cut);
+        of(client).forEach(TcpProxy::heal);
+    }
+
     @Override
     public void close() {
         proxies.values().forEach(own -> own.forEach(TcpProxy::close));

@@ -17,6 +17,8 @@ final class ClientLink {
         UP,
         /** Disconnected; calls fail immediately. */
         DOWN,
+        /** Like DOWN, but access is denied. */
+        REJECTED,
         /** Messages are dropped in both directions; calls time out. */
         SILENT
     }

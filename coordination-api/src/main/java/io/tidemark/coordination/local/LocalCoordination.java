@@ -1,5 +1,6 @@
 package io.tidemark.coordination.local;
 
+import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Capability;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.ConnectionLostException;
@@ -204,8 +205,9 @@ final class LocalCoordination implements Coordination {
             after.add(() -> result.fail(failure));
             return false;
         }
-        if (link.mode() == ClientLink.Mode.DOWN) {
-            after.add(() -> result.fail(new ConnectionLostException("the store is not connected: call=" + what)));
+        if (link.mode() == ClientLink.Mode.DOWN || link.mode() == ClientLink.Mode.REJECTED) {
+            CoordinationException cause = notConnected("call=" + what);
+            after.add(() -> result.fail(cause));
             return false;
         }
         if (link.mode() == ClientLink.Mode.SILENT) {
@@ -221,6 +223,12 @@ final class LocalCoordination implements Coordination {
             return false;
         }
         return true;
+    }
+
+    private CoordinationException notConnected(String details) {
+        return link.mode() == ClientLink.Mode.REJECTED
+                ? new AccessDeniedException("the store rejects this client: " + details)
+                : new ConnectionLostException("the store is not connected: " + details);
     }
 
     @Override
@@ -346,9 +354,8 @@ final class LocalCoordination implements Coordination {
         Listing state = store.state().subtree(feed.dir());
         switch (link.mode()) {
             case UP -> offer(feed, () -> feed.offerSnapshot(state), after);
-            case DOWN -> {
-                ConnectionLostException cause =
-                        new ConnectionLostException("the store is not connected: watch=" + feed.dir());
+            case DOWN, REJECTED -> {
+                CoordinationException cause = notConnected("watch=" + feed.dir());
                 store.offer(() -> feed.offerDegraded(cause), after);
                 after.add(feed::pump);
             }
@@ -359,7 +366,7 @@ final class LocalCoordination implements Coordination {
     void cut(ClientLink.Mode mode, List<Runnable> after) {
         link.setMode(mode);
         link.dropDeliveries();
-        if (mode == ClientLink.Mode.DOWN) {
+        if (mode != ClientLink.Mode.SILENT) {
             after.addAll(link.takeHung());
             sessions.values().forEach(session -> after.add(session::suspended));
             feeds.forEach(feed -> resync(feed, after));

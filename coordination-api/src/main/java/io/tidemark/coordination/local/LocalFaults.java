@@ -1,5 +1,6 @@
 package io.tidemark.coordination.local;
 
+import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Session;
@@ -45,7 +46,16 @@ public final class LocalFaults {
     }
 
     /**
-     * Reverts {@link #disconnect} and {@link #partition}. Sessions are renewed or expire, and watches resynchronize.
+     * Rejects a client until {@link #heal}, as a service does that no longer accepts its password. This is like {@link
+     * #disconnect}, but calls and watches report an {@link AccessDeniedException}.
+     */
+    public void reject(Coordination client) {
+        store.locked(after -> local(client).cut(ClientLink.Mode.REJECTED, after));
+    }
+
+    /**
+     * Reverts {@link #disconnect}, {@link #partition} and {@link #reject}. Sessions are renewed or expire, and watches
+     * resynchronize.
      */
     public void heal(Coordination client) {
         store.locked(after -> local(client).heal(after));

@@ -1,5 +1,6 @@
 package io.tidemark.coordination.spi;
 
+import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationClosedException;
@@ -274,7 +275,7 @@ public final class WatchFeed implements Watch {
         }
         Throwable cause = degraded;
         if (cause != null) {
-            Runnable event = () -> listener.onDegraded(cause);
+            Runnable event = () -> deliverDegraded(cause);
             degraded = null;
             return event;
         }
@@ -287,6 +288,13 @@ public final class WatchFeed implements Watch {
         } finally {
             ready.settle(null);
         }
+    }
+
+    private void deliverDegraded(Throwable cause) {
+        if (cause instanceof AccessDeniedException) {
+            ready.fail(cause);
+        }
+        listener.onDegraded(cause);
     }
 
     @Override
@@ -302,11 +310,14 @@ public final class WatchFeed implements Watch {
     }
 
     /**
-     * Reports a rejection: fails {@link #ready} if it is still incomplete, and notifies the listener. The back end must
-     * keep trying, and supply a snapshot when the service accepts the watch again.
+     * Reports a rejection: fails {@link #ready} if it is still incomplete, and notifies the listener unless it is
+     * a repetition. The back end must keep trying, and supply a snapshot when the service accepts the watch again.
      */
     public void refuse(Throwable cause) {
-        offerDegraded(cause);
+        Throwable last = interruption;
+        if (last == null || !last.toString().equals(cause.toString())) {
+            offerDegraded(cause);
+        }
         ready.fail(cause);
         pump();
     }

@@ -299,6 +299,23 @@ final class ElectionFaultTest {
         }
     }
 
+    // A failed campaign could leave a key that blocks the other candidates for as long as its session lives.
+    @ParameterizedTest
+    @EnumSource
+    void shouldRetryWhenAccessIsDeniedToAWaitingCandidate(LeaderElection.Mode mode) {
+        try (ElectionBench bench = new ElectionBench(mode)) {
+            Coordination first = bench.connect();
+            Leadership leader = Await.value(bench.campaign(first, openSession(first)));
+            Coordination client = bench.connect();
+            CompletableFuture<Leadership> campaign = bench.campaign(client, openSession(client));
+            bench.store.faults().failNext(client, new AccessDeniedException("planned"));
+            Await.done(leader.resign());
+            assertFalse(campaign.isDone());
+            bench.endPauses();
+            assertTrue(leads(campaign));
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void shouldFailWhenTheKeysHoldSomethingElse(LeaderElection.Mode mode) {

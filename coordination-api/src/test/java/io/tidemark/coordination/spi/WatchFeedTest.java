@@ -183,6 +183,16 @@ final class WatchFeedTest {
     }
 
     @Test
+    void shouldReportARepeatedRejectionOnce() {
+        WatchFeed feed = feed(telling);
+        for (String cause : List.of("certificate", "certificate", "password")) {
+            feed.refuse(new AccessDeniedException(cause));
+            runAll();
+        }
+        assertEquals(List.of("degraded certificate", "degraded password"), told);
+    }
+
+    @Test
     void shouldRejectChangesBeforeTheFirstSnapshot() {
         WatchFeed feed = feed(telling);
         List<Change> early = List.of(put("a", 1, 1));
