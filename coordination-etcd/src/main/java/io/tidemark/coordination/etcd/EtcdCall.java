@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 /** A call to etcd, which tracks its request in flight. */
 final class EtcdCall<T> extends BackendCall<T> {
     private final boolean write;
-    private final Runnable onRequestTimeout;
+    private final EtcdConnection connection;
     private volatile @Nullable EtcdRequest request;
 
-    EtcdCall(PendingCalls calls, Object operation, boolean write, Runnable onRequestTimeout) {
+    EtcdCall(PendingCalls calls, Object operation, boolean write, EtcdConnection connection) {
         super(calls, operation);
         this.write = write;
-        this.onRequestTimeout = onRequestTimeout;
+        this.connection = connection;
     }
 
     boolean isWrite() {
@@ -41,9 +41,12 @@ final class EtcdCall<T> extends BackendCall<T> {
     @Override
     protected void timeOut() {
         boolean inFlight = request != null;
+        if (!inFlight) {
+            connection.explainTimeout(details()).ifPresent(this::fail);
+        }
         super.timeOut();
         if (inFlight) {
-            onRequestTimeout.run();
+            connection.onNoReply();
         }
     }
 

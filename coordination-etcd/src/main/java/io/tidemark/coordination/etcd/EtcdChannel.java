@@ -29,8 +29,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC channel to one member. Resends a request only if the member rejected its token. Confined to the loop, which
- * receives replies in order.
+ * A gRPC channel to one member. Resends a request only if its token was rejected or missing. Confined to the loop,
+ * which receives replies in order.
  */
 final class EtcdChannel {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -180,7 +180,14 @@ final class EtcdChannel {
             return !cancelled;
         }
 
-        private void ended(EtcdReply<R> reply, @Nullable String usedToken) {
+        private void ended(EtcdReply<R> received, @Nullable String usedToken) {
+            // Authentication was off at the login. etcd now sees no user, or the one in the client's certificate.
+            boolean lacksToken = usedToken == null
+                    && context.config().credentials().isPresent()
+                    && EtcdErrors.isDeniedByAuth(received.status());
+            EtcdReply<R> reply = lacksToken
+                    ? new EtcdReply<>(EtcdErrors.missingToken(received.status()), null, received.maybeSent())
+                    : received;
             if (!EtcdErrors.isStaleToken(reply.status()) || renewals == TOKEN_RENEWALS_MAX) {
                 onReply.accept(reply);
                 return;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>IDLE</td><td>TRYING</td><td>a call, session or watch needs the connection</td></tr>
  * <tr><td>TRYING</td><td>UP</td><td>the member replied</td></tr>
  * <tr><td>TRYING</td><td>TRYING</td><td>it did not; the next member is tried, with exponential backoff</td></tr>
- * <tr><td>TRYING</td><td>IDLE</td><td>access was denied; waiting operations fail</td></tr>
+ * <tr><td>TRYING</td><td>TRYING</td><td>access was denied; waiting operations fail, and the attempts continue</td></tr>
  * <tr><td>UP</td><td>TRYING</td><td>the connection broke, the member lost its quorum, or a request timed out</td></tr>
  * <tr><td>UP</td><td>UP</td><td>the member stopped replying and another one replied</td></tr>
  * <tr><td>any</td><td>CLOSED</td><td>the client is closed</td></tr>
@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class EtcdConnection {
     private static final long CHECK_INTERVAL_NS = 500_000_000L;
+    /** The interval while each check causes a login, for which the member hashes the password. */
+    private static final long LOGIN_INTERVAL_NS = 2_000_000_000L;
     /** The number of intervals without a successful check after which other members are tried. */
     private static final int CHECKS_MISSED_MAX = 2;
     /** How long requests in flight may still complete on a replaced member. */
@@ -45,6 +47,7 @@ final class EtcdConnection {
     private @Nullable EtcdChannel channel;
     private @Nullable EtcdChannel draining;
     private int checksMissed;
+    private boolean loginFails;
     private long upSinceNs;
 
     private enum State {
@@ -69,7 +72,7 @@ final class EtcdConnection {
 
         void onDown(ConnectionLostException cause);
 
-        /** Called when access is denied. The next attempt is made only on demand. */
+        /** Called, possibly many times, while access is denied. The connection keeps trying. */
         void onDenied(CoordinationException cause);
     }
 
@@ -98,7 +101,7 @@ final class EtcdConnection {
         listeners.remove(listener);
     }
 
-    void ensureConnecting() {
+    private void ensureConnecting() {
         if (state == State.IDLE) {
             state = State.TRYING;
             search.start();
@@ -131,7 +134,6 @@ final class EtcdConnection {
             // The current member may still recover.
             return;
         }
-        state = State.IDLE;
         rejectWaiting(cause);
         for (Listener listener : List.copyOf(listeners)) {
             listener.onDenied(cause);
@@ -165,6 +167,7 @@ final class EtcdConnection {
         channel = tried;
         state = State.UP;
         checksMissed = 0;
+        loginFails = false;
         if (hasAlternative()) {
             context.loop().scheduleNs(CHECK_INTERVAL_NS, () -> check(tried));
         }
@@ -194,12 +197,16 @@ final class EtcdConnection {
         }
         checksMissed++;
         checked.probe(status -> {
-            if (channel == checked && (status.isOk() || EtcdErrors.isDenied(status))) {
+            if (channel != checked) {
+                return;
+            }
+            loginFails = EtcdErrors.isStaleToken(status);
+            if (status.isOk() || EtcdErrors.isDeniedByAuth(status)) {
                 checksMissed = 0;
                 search.stop();
             }
         });
-        context.loop().scheduleNs(CHECK_INTERVAL_NS, () -> check(checked));
+        context.loop().scheduleNs(loginFails ? LOGIN_INTERVAL_NS : CHECK_INTERVAL_NS, () -> check(checked));
     }
 
     /** Moves to another member if one replies before the current member does. */
@@ -244,6 +251,11 @@ final class EtcdConnection {
         if (silent != null) {
             lost(silent, "request timed out");
         }
+    }
+
+    /** Returns the error for a call that timed out while it waited, if a member has rejected the client. */
+    Optional<CoordinationException> explainTimeout(String details) {
+        return state == State.TRYING ? search.explainTimeout(details) : Optional.empty();
     }
 
     Optional<EtcdChannel> ifUp() {

@@ -70,7 +70,7 @@ final class EtcdCoordination implements Coordination {
     }
 
     private <T> EtcdCall<T> startCall(Object operation, boolean write) {
-        return context.calls().start(new EtcdCall<T>(context.calls(), operation, write, connection::onNoReply));
+        return context.calls().start(new EtcdCall<T>(context.calls(), operation, write, connection));
     }
 
     private void onLoop(EtcdCall<?> call, Runnable task) {

@@ -6,6 +6,8 @@ import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.TooLargeException;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,7 @@ final class EtcdErrors {
 
     private static final List<String> WRONG_CREDENTIALS =
             List.of("authentication failed", "user name is empty", "user name not found", "permission denied");
+    private static final List<String> WRONG_PASSWORD = List.of("authentication failed");
     private static final List<String> AUTH_OFF = List.of("authentication is not enabled");
     private static final List<String> LEASE_GONE = List.of("requested lease not found");
     private static final List<String> COMPACTED = List.of("required revision has been compacted");
@@ -48,11 +51,25 @@ final class EtcdErrors {
         return mentions(status, COMPACTED);
     }
 
+    /** Replaces the denial of a request that had no token, so that it is handled like one with an expired token. */
+    static Status missingToken(Status denial) {
+        return Status.UNAUTHENTICATED.withDescription(
+                STALE_TOKEN.get(0) + ": authentication has been enabled: " + denial.getDescription());
+    }
+
+    static boolean isWrongPassword(Status status) {
+        return mentions(status, WRONG_PASSWORD);
+    }
+
     static boolean isDenied(Status status) {
+        return isDeniedByAuth(status) || isCausedByTls(status.getCause());
+    }
+
+    /** Whether etcd has rejected the user or its access to a key. Unlike a TLS failure, this is not about a member. */
+    static boolean isDeniedByAuth(Status status) {
         return switch (status.getCode()) {
             case PERMISSION_DENIED, UNAUTHENTICATED -> !isStaleToken(status);
             case INVALID_ARGUMENT, FAILED_PRECONDITION -> mentions(status, WRONG_CREDENTIALS);
-            case UNAVAILABLE, UNKNOWN, INTERNAL -> isCausedByTls(status.getCause());
             default -> false;
         };
     }
@@ -94,9 +111,25 @@ final class EtcdErrors {
     /** Formats a status on one line, without secrets. */
     static String describe(Status status) {
         Throwable cause = status.getCause();
+        String description = status.getDescription();
+        // gRPC appends its channel's pipeline on a second line.
         return status.getCode()
-                + (status.getDescription() == null ? "" : " (" + status.getDescription() + ")")
-                + (cause == null ? "" : " caused by " + cause);
+                + (description == null
+                        ? ""
+                        : " (" + description.lines().findFirst().orElse("") + ")")
+                + (cause == null ? "" : " caused by " + cause + expiry(cause));
+    }
+
+    /** The JDK's own message only says that a validity check has failed. */
+    private static String expiry(Throwable failure) {
+        Throwable cause = failure;
+        for (int i = 0; i < CAUSES_MAX && cause != null; i++) {
+            if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
+                return ": " + cause;
+            }
+            cause = cause.getCause();
+        }
+        return "";
     }
 
     /** Whether the exceeded limit is one that etcd checks before it proposes the request. */

@@ -53,8 +53,6 @@ final class EtcdSession extends RemoteSession implements EtcdConnection.Listener
         if (isStopped() || expireIfPastDeadline()) {
             return;
         }
-        // After access is denied, the connection is retried only on demand.
-        connection.ensureConnecting();
         if (unconfirmed >= UNCONFIRMED_TO_MOVE) {
             connection.tryOtherMembers();
         }

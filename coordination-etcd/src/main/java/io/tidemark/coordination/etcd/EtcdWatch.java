@@ -13,7 +13,9 @@ import io.tidemark.coordination.Change;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Listing;
+import io.tidemark.coordination.spi.RetryPause;
 import io.tidemark.coordination.spi.WatchFeed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,22 +23,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Watches a subtree: reads a snapshot, then streams changes from the next revision. Any interruption (connection loss,
- * compaction, leader loss) causes a new snapshot. etcd sends all changes of a transaction in one message. Confined to
- * the loop.
+ * compaction, leader loss, rejection) causes a new snapshot. etcd sends all changes of a transaction in one message.
+ * Confined to the loop.
  */
 final class EtcdWatch implements EtcdConnection.Listener {
-    private static final long PAUSE_NS_MIN = 20_000_000L;
-    private static final long PAUSE_NS_MAX = 1_000_000_000L;
-
     private final EtcdContext context;
     private final EtcdConnection connection;
     private final WatchFeed feed;
     private final KeyRange range;
+    private final RetryPause pause = new RetryPause(Duration.ofMillis(20), Duration.ofSeconds(1));
     private @Nullable EtcdRequest stream;
     /** Incremented on each restart, so that stale replies can be ignored. */
     private long generation;
 
-    private long pauseNs;
     private boolean snapshotGiven;
     private boolean closed;
 
@@ -133,7 +132,7 @@ final class EtcdWatch implements EtcdConnection.Listener {
         if (response.getEventsCount() == 0) {
             return;
         }
-        pauseNs = 0;
+        pause.reset();
         List<Change> changes = new ArrayList<>();
         long revision = 0;
         for (Event event : response.getEventsList()) {
@@ -157,20 +156,18 @@ final class EtcdWatch implements EtcdConnection.Listener {
 
     private void failed(EtcdChannel channel, Status status) {
         endStream();
-        if (EtcdErrors.isDenied(status)) {
-            reject(EtcdErrors.rejected(
-                    status, "watch dir=" + feed.dir(), context.address().servers()));
-            return;
+        String servers = context.address().servers();
+        if (EtcdErrors.isDeniedByAuth(status)) {
+            feed.refuse(EtcdErrors.denied(status, "watch dir=" + feed.dir(), servers));
+        } else {
+            feed.degraded(new ConnectionLostException("etcd watch was interrupted and will resynchronize: dir="
+                    + feed.dir() + ", reason=" + EtcdErrors.describe(status) + ", servers=" + servers));
         }
-        degraded(new ConnectionLostException("etcd watch was interrupted and will resynchronize: dir=" + feed.dir()
-                + ", reason=" + EtcdErrors.describe(status) + ", servers="
-                + context.address().servers()));
         if (status.getCode() == Status.Code.UNAVAILABLE || EtcdErrors.isStaleToken(status)) {
             connection.lost(channel, EtcdErrors.describe(status));
         }
-        pauseNs = Math.max(PAUSE_NS_MIN, Math.min(PAUSE_NS_MAX, pauseNs * 2));
         long startedGeneration = generation;
-        context.loop().scheduleNs(pauseNs, () -> {
+        context.loop().scheduleNs(pause.nextNs(), () -> {
             // After a connection loss, onUp restarts the watch instead.
             if (isCurrent(startedGeneration)) {
                 connection.ifUp().ifPresent(this::begin);
@@ -178,28 +175,17 @@ final class EtcdWatch implements EtcdConnection.Listener {
         });
     }
 
-    private void degraded(ConnectionLostException cause) {
-        if (snapshotGiven && !closed) {
+    @Override
+    public void onDown(ConnectionLostException cause) {
+        endStream();
+        if (snapshotGiven) {
             feed.degraded(cause);
         }
     }
 
     @Override
-    public void onDown(ConnectionLostException cause) {
-        endStream();
-        degraded(cause);
-    }
-
-    @Override
     public void onDenied(CoordinationException cause) {
-        reject(cause);
-    }
-
-    private void reject(CoordinationException cause) {
-        if (!closed) {
-            close();
-            feed.refuse(cause);
-        }
+        feed.refuse(cause);
     }
 
     void close() {

@@ -137,7 +137,7 @@ class EtcdSecurityTest {
         }
     }
 
-    // Each call is denied individually, and a watch is rejected permanently.
+    // Each call is denied individually, and so is a watch.
     @Test
     void shouldDenyKeysOfOthers() {
         try (EtcdServer server = startWithUsers();
@@ -162,6 +162,17 @@ class EtcdSecurityTest {
     void shouldIgnoreCredentialsWhenAuthIsDisabled() {
         try (EtcdServer server = EtcdServer.start(directory);
                 Coordination client = Coordinations.open(server.uri("/test"), user("member", PASSWORD))) {
+            assertServes(client);
+        }
+    }
+
+    // etcd replies "user name is empty" to the first request after the change.
+    @Test
+    void shouldLogInWhenAuthIsEnabledLater() {
+        try (EtcdServer server = EtcdServer.start(directory);
+                Coordination client = Coordinations.open(server.uri("/test"), user("member", PASSWORD))) {
+            Await.value(client.get(KEY, ReadMode.LINEARIZABLE));
+            server.enableUsers("member", PASSWORD, "/test");
             assertServes(client);
         }
     }

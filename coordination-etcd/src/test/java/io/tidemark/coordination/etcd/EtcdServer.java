@@ -7,7 +7,9 @@ import io.etcd.jetcd.api.AuthGrpc;
 import io.etcd.jetcd.api.AuthRoleAddRequest;
 import io.etcd.jetcd.api.AuthRoleGrantPermissionRequest;
 import io.etcd.jetcd.api.AuthUserAddRequest;
+import io.etcd.jetcd.api.AuthUserChangePasswordRequest;
 import io.etcd.jetcd.api.AuthUserGrantRoleRequest;
+import io.etcd.jetcd.api.AuthUserRevokeRoleRequest;
 import io.etcd.jetcd.api.AuthenticateRequest;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.KVGrpc;
@@ -37,6 +39,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +58,7 @@ final class EtcdServer extends ServiceMember {
     private final List<String> options;
     private String cluster = "";
     private int clientPort;
+    private int plainPort;
     private int peerPort;
     private int healthPort;
     private @Nullable ManagedChannel admin;
@@ -71,7 +75,7 @@ final class EtcdServer extends ServiceMember {
         return start(directory, Optional.empty(), List.of());
     }
 
-    /** Starts a server that takes encrypted connections only. */
+    /** Starts a server whose {@link #port} takes encrypted connections only. */
     static EtcdServer startTls(Path directory, TestIdentity identity, String... options) {
         return start(directory, Optional.of(identity), List.of(options));
     }
@@ -94,10 +98,16 @@ final class EtcdServer extends ServiceMember {
 
     /** Prepares the members of a cluster, each with its data below a directory. */
     static List<EtcdServer> members(Path directory, int count) {
+        return members(directory, count, member -> Optional.empty(), List.of());
+    }
+
+    /** Prepares members that take encrypted connections, and plain ones on another port for the methods below. */
+    static List<EtcdServer> members(
+            Path directory, int count, IntFunction<Optional<TestIdentity>> identities, List<String> options) {
         List<EtcdServer> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Path own = directory.resolve("etcd-" + i);
-            members.add(new EtcdServer(own, "m" + i, Optional.empty(), List.of()));
+            members.add(new EtcdServer(own, "m" + i, identities.apply(i), options));
         }
         members.forEach(EtcdServer::choosePorts);
         String cluster = members.stream().map(EtcdServer::peer).collect(Collectors.joining(","));
@@ -107,6 +117,7 @@ final class EtcdServer extends ServiceMember {
 
     private void choosePorts() {
         clientPort = FreePorts.next();
+        plainPort = identity.isPresent() ? FreePorts.next() : clientPort;
         peerPort = FreePorts.next();
         healthPort = FreePorts.next();
     }
@@ -132,7 +143,8 @@ final class EtcdServer extends ServiceMember {
         List<String> command = new ArrayList<>(List.of(binary()));
         command.addAll(
                 List.of("--name", name, "--data-dir", directory.resolve("data").toString()));
-        command.addAll(List.of("--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl));
+        String listenUrls = identity.isPresent() ? clientUrl + ",http://127.0.0.1:" + plainPort : clientUrl;
+        command.addAll(List.of("--listen-client-urls", listenUrls, "--advertise-client-urls", clientUrl));
         command.addAll(List.of("--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl));
         command.addAll(List.of("--initial-cluster", cluster));
         command.addAll(List.of("--listen-metrics-urls", "http://127.0.0.1:" + healthPort));
@@ -202,7 +214,7 @@ final class EtcdServer extends ServiceMember {
     private ManagedChannel admin() {
         ManagedChannel open = admin;
         if (open == null) {
-            open = NettyChannelBuilder.forAddress("127.0.0.1", clientPort)
+            open = NettyChannelBuilder.forAddress("127.0.0.1", plainPort)
                     .usePlaintext()
                     .build();
             admin = open;
@@ -290,11 +302,43 @@ final class EtcdServer extends ServiceMember {
     /** Discards all tokens, as their expiry does, and keeps the connections open. */
     void invalidateTokens() {
         disableUsers();
+        enableUsersAgain();
+    }
+
+    /** Ends {@link #disableUsers}. */
+    void enableUsersAgain() {
         AuthGrpc.newBlockingStub(admin()).authEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    void changePassword(String user, String password) {
+        asRoot().userChangePassword(AuthUserChangePasswordRequest.newBuilder()
+                .setName(user)
+                .setPassword(password)
+                .build());
+    }
+
+    /** Takes from a user the permission that {@link #enableUsers} gave it. */
+    void revokeRole(String user) {
+        asRoot().userRevokeRole(AuthUserRevokeRoleRequest.newBuilder()
+                .setName(user)
+                .setRole("part")
+                .build());
+    }
+
+    /** Ends {@link #revokeRole}. */
+    void grantRole(String user) {
+        asRoot().userGrantRole(AuthUserGrantRoleRequest.newBuilder()
+                .setUser(user)
+                .setRole("part")
+                .build());
     }
 
     /** Ends {@link #enableUsers}. The users stay. */
     void disableUsers() {
+        asRoot().authDisable(AuthDisableRequest.getDefaultInstance());
+    }
+
+    private AuthGrpc.AuthBlockingStub asRoot() {
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(admin()).withWaitForReady();
         String token = auth.authenticate(AuthenticateRequest.newBuilder()
                         .setName("root")
@@ -303,7 +347,6 @@ final class EtcdServer extends ServiceMember {
                 .getToken();
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
-        auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                .authDisable(AuthDisableRequest.getDefaultInstance());
+        return auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 }
