@@ -4,11 +4,10 @@ import io.tidemark.coordination.spi.ClientLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.IntConsumer;
 import org.apache.jute.Record;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.AsyncCallback;
@@ -22,7 +21,7 @@ import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.ZooKeeper;
-import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.proto.GetChildren2Request;
 import org.apache.zookeeper.proto.GetChildren2Response;
@@ -40,22 +39,40 @@ import org.jspecify.annotations.Nullable;
  */
 final class RevisionClient extends ZooKeeper {
     private static final int ANY_VERSION = -1;
+    private static final int SESSION_PASSWORD_BYTES = 16;
     private static final List<Op> NO_OP = List.of(Op.check("/", ANY_VERSION));
 
     private final ClientLoop loop;
+    private final Runnable onNoAuth;
     private final AtomicLong replyCount = new AtomicLong();
 
-    /** Starts connecting. The watcher runs on the client's threads, which are named after the calling thread. */
-    RevisionClient(Supplier<ZkAddress> address, int timeoutMs, Watcher watcher, ZKClientConfig config, ClientLoop loop)
+    /** Identifies a ZooKeeper session to the servers. */
+    @SuppressWarnings("ArrayRecordComponent") // It is only passed on to ZooKeeper.
+    record Ticket(long sessionId, byte[] password) {
+        /** Asks for a new session. */
+        static Ticket none() {
+            return new Ticket(0, new byte[SESSION_PASSWORD_BYTES]);
+        }
+    }
+
+    /**
+     * Starts connecting. The watcher runs on the client's threads, which are named after the calling thread. {@code
+     * onNoAuth} runs on the loop whenever an ACL has denied a request.
+     */
+    RevisionClient(
+            ZkContext context, HostProvider hosts, int timeoutMs, Ticket ticket, Watcher watcher, Runnable onNoAuth)
             throws IOException {
         super(
-                address.get().servers(),
+                context.address().servers(),
                 timeoutMs,
                 watcher,
+                ticket.sessionId(),
+                ticket.password(),
                 false,
-                new QuickHostProvider(address, InetAddress::getAllByName),
-                config);
-        this.loop = loop;
+                hosts,
+                context.security().settings());
+        this.loop = context.loop();
+        this.onNoAuth = onNoAuth;
         reportEndOf("sendThread");
         reportEndOf("eventThread");
     }
@@ -69,6 +86,11 @@ final class RevisionClient extends ZooKeeper {
         } catch (ReflectiveOperationException unknownVersion) {
             // Calls then time out and sessions expire, which is visible too.
         }
+    }
+
+    /** Returns what another client needs to continue this one's session. */
+    Ticket ticket() {
+        return getSessionId() == 0 ? Ticket.none() : new Ticket(getSessionId(), getSessionPasswd());
     }
 
     long lastRevision() {
@@ -113,6 +135,27 @@ final class RevisionClient extends ZooKeeper {
         ReplyHeader header = new ReplyHeader();
         AsyncCallback.Children2Callback callback = (rc, at, context, names, stat) -> reply(rc, header, names, receiver);
         queue(OpCode.getChildren2, header, new GetChildren2Request(path, false), new GetChildren2Response(), callback);
+    }
+
+    /**
+     * Reads how often a node's ACL has been set: 0 if the node is absent, and -1 if its ACL denies the read. Does not
+     * call the receiver after other failures. A server without a leader replies too, so {@link #replyCount} ignores it.
+     */
+    void aclVersion(String path, IntConsumer receiver) {
+        exists(
+                path,
+                false,
+                (rc, at, context, stat) -> {
+                    switch (Code.get(rc)) {
+                        case OK -> onLoop(stat.getAversion(), receiver::accept);
+                        case NONODE -> onLoop(0, receiver::accept);
+                        case NOAUTH -> onLoop(-1, receiver::accept);
+                        default -> {
+                            // The caller asks again later.
+                        }
+                    }
+                },
+                null);
     }
 
     /**
@@ -185,6 +228,9 @@ final class RevisionClient extends ZooKeeper {
     private <T> void reply(int rc, ReplyHeader header, @Nullable T value, Consumer<Reply<T>> receiver) {
         try {
             dispatch(new Reply<>(Code.get(rc), header.getZxid(), value), receiver);
+            if (Code.get(rc) == Code.NOAUTH) {
+                loop.execute(onNoAuth);
+            }
         } catch (RuntimeException | Error lost) {
             loop.fault(lost);
         }
@@ -192,6 +238,10 @@ final class RevisionClient extends ZooKeeper {
 
     private <R> void dispatch(R result, Consumer<R> receiver) {
         replyCount.incrementAndGet();
+        onLoop(result, receiver);
+    }
+
+    private <R> void onLoop(R result, Consumer<R> receiver) {
         try {
             loop.execute(() -> receiver.accept(result));
         } catch (RuntimeException | Error lost) {

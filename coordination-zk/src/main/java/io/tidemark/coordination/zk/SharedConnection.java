@@ -22,8 +22,6 @@ final class SharedConnection implements ZkHandle.Listener {
     private static final int TIMEOUT_MS_MIN = 4_000;
     private static final int TIMEOUT_MS_MAX = 40_000;
     private static final Duration SILENCE_LIMIT = Duration.ofSeconds(3);
-    /** The time after a rejection until a call or an open watch may reconnect. */
-    private static final Duration REJECTION_BACKOFF = Duration.ofSeconds(5);
 
     private final ZkContext context;
     private final ZkWatches watches;
@@ -95,6 +93,10 @@ final class SharedConnection implements ZkHandle.Listener {
     @Override
     public void onUp(RevisionClient client) {
         cancelReplacement();
+        RevisionClient before = lastClient;
+        if (before != null && before != client) {
+            raiseFloor(before.lastRevision());
+        }
         lastClient = client;
         if (client.lastRevision() < revisionFloor) {
             checkForRestore(client, revisionFloor);
@@ -152,19 +154,7 @@ final class SharedConnection implements ZkHandle.Listener {
 
     @Override
     public void onRejected(CoordinationException cause) {
-        cancelReplacement();
-        ZkHandle rejected = handle;
         watches.onRejected(cause);
-        context.loop().schedule(REJECTION_BACKOFF, () -> forget(rejected));
-    }
-
-    private void forget(@Nullable ZkHandle rejected) {
-        if (!closed && handle == rejected) {
-            handle = null;
-            if (!watches.isEmpty()) {
-                current();
-            }
-        }
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.tidemark.coordination.zk;
 
+import io.tidemark.coordination.AccessDeniedException;
+import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.spi.TlsMaterial;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -9,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -25,7 +29,7 @@ final class TlsProbe {
     /** The wait for a rejection of the client certificate, which arrives after the client's handshake completes. */
     private static final int ALERT_TIMEOUT_MS = 1_000;
 
-    private final SSLContext context;
+    private final Supplier<TlsMaterial> material;
     private final String servers;
     private final int timeoutMs;
     private volatile boolean cancelled;
@@ -37,29 +41,45 @@ final class TlsProbe {
         UNKNOWN
     }
 
-    TlsProbe(SSLContext context, String servers, Duration timeout) {
-        this.context = context;
+    TlsProbe(Supplier<TlsMaterial> material, String servers, Duration timeout) {
+        this.material = material;
         this.servers = servers;
         this.timeoutMs = Math.toIntExact(timeout.toMillis());
     }
 
-    /** Probes all servers, blocking. Returns the first rejection, or empty if a server accepted or none rejected. */
-    Optional<String> rejection() {
+    /**
+     * Probes all servers with the present TLS files, blocking. Returns a rejection if the files cannot be read, or if
+     * no server accepted and at least half rejected. With fewer rejections, the cause is that the others are down.
+     */
+    Optional<CoordinationException> rejection() {
+        SSLContext context;
+        try {
+            context = material.get().context();
+        } catch (CoordinationException unusable) {
+            return Optional.of(unusable);
+        }
+        List<InetSocketAddress> all = new ConnectStringParser(servers).getServerAddresses();
         List<String> rejections = new ArrayList<>();
-        for (InetSocketAddress server : new ConnectStringParser(servers).getServerAddresses()) {
-            if (cancelled || probe(server, rejections) == Outcome.ACCEPTED) {
+        for (InetSocketAddress server : all) {
+            if (cancelled || probe(context, server, rejections) == Outcome.ACCEPTED) {
                 return Optional.empty();
             }
         }
-        return cancelled ? Optional.empty() : rejections.stream().findFirst();
+        if (2 * rejections.size() < all.size()) {
+            return Optional.empty();
+        }
+        return Optional.of(new AccessDeniedException("TLS handshake with ZooKeeper failed on the certificates: "
+                + rejections.get(0) + ", servers=" + servers
+                + "; check the trust store, the host name in the server's certificate, and the client's own"
+                + " certificate"));
     }
 
-    private Outcome probe(InetSocketAddress server, List<String> rejections) {
+    private Outcome probe(SSLContext context, InetSocketAddress server, List<String> rejections) {
         try (Socket plain = new Socket()) {
             open = plain;
             plain.connect(new InetSocketAddress(server.getHostString(), server.getPort()), timeoutMs);
             plain.setSoTimeout(timeoutMs);
-            return handshake(plain, server);
+            return handshake(context, plain, server);
         } catch (IOException failed) {
             if (!isRejection(failed)) {
                 return Outcome.UNKNOWN;
@@ -71,7 +91,7 @@ final class TlsProbe {
         }
     }
 
-    private Outcome handshake(Socket plain, InetSocketAddress server) throws IOException {
+    private Outcome handshake(SSLContext context, Socket plain, InetSocketAddress server) throws IOException {
         try (SSLSocket socket = (SSLSocket)
                 context.getSocketFactory().createSocket(plain, server.getHostString(), server.getPort(), true)) {
             SSLParameters parameters = socket.getSSLParameters();

@@ -6,13 +6,12 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.spi.ClientLoop;
-import io.tidemark.coordination.spi.TlsMaterial;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher.Event.EventType;
@@ -22,13 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The connection of one ZooKeeper session. While it is down, operations wait here rather than in ZooKeeper's client, so
  * they are known to be unsent. Confined to the loop.
+ *
+ * <p>A rejection does not end the session. The connection stays down and tries the servers in turn. Once the rejection
+ * is not that of a single server, operations fail with it until a server accepts the client.
  * <table>
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>when</th></tr>
- * <tr><td>DOWN</td><td>UP</td><td>connected, in the same ZooKeeper session</td></tr>
+ * <tr><td>DOWN</td><td>UP</td><td>a server has accepted the login, in the same ZooKeeper session</td></tr>
  * <tr><td>UP</td><td>DOWN</td><td>the connection was lost or a request got no reply</td></tr>
  * <tr><td>DOWN, UP</td><td>EXPIRED</td><td>ZooKeeper or its client ended the session</td></tr>
- * <tr><td>DOWN, UP</td><td>REJECTED</td><td>the credentials were rejected</td></tr>
  * <tr><td>any</td><td>CLOSED</td><td>closed locally</td></tr>
  * </table>
  */
@@ -36,16 +37,15 @@ final class ZkHandle {
     private static final int WAITING_MAX = 10_000;
     /** Consecutive disconnects during authentication that count as a rejection. */
     private static final int BROKEN_EXCHANGES_MAX = 3;
-    /** Longer than a normal connect, which therefore causes no probe. */
-    private static final Duration PROBE_DELAY = Duration.ofMillis(500);
-
-    private static final Duration PROBE_PAUSE = Duration.ofSeconds(5);
+    /** How long a server that has rejected the login may keep the connection open. */
+    private static final Duration LEAVE_DELAY = Duration.ofMillis(500);
+    /** The pause before a password or TLS file is read again. */
+    private static final Duration REREAD_DELAY = Duration.ofSeconds(1);
 
     private enum Link {
         DOWN,
         UP,
         EXPIRED,
-        REJECTED,
         CLOSED
     }
 
@@ -59,7 +59,7 @@ final class ZkHandle {
         /** The ZooKeeper session expired. Final. */
         void onExpired();
 
-        /** The servers rejected the client, or it could not be created. Final. */
+        /** The servers rejected the client, or it could not be created. Repeated until the connection is up. */
         default void onRejected(CoordinationException cause) {}
 
         default void onWatched(WatchedEvent event) {
@@ -81,15 +81,24 @@ final class ZkHandle {
     private final int timeoutMs;
     private final Listener listener;
     private final SilenceMonitor silence;
+    private final QuickHostProvider hosts;
+    private final TlsDiagnosis diagnosis;
     private final Queue<Waiter> waiting = new ArrayDeque<>();
     private @Nullable RevisionClient client;
     private Link link = Link.DOWN;
     private @Nullable CoordinationException rejection;
-    private @Nullable SaslExchange exchange;
+    private boolean isRejectedByProbe;
+    private RevisionClient.Ticket ticket = RevisionClient.Ticket.none();
+    private byte @Nullable [] digest;
+    private boolean isRereadDue;
+    /** Counts the clients that have ended, so that their late events can be ignored. */
+    private long clientsEnded;
+    /** Incremented when a connection begins or ends, so that the late steps of its login can be ignored. */
+    private long login;
+
+    private boolean isExchanging;
     private int brokenExchanges;
-    private @Nullable TlsMaterial material;
-    private @Nullable TlsProbe probe;
-    private ClientLoop.@Nullable Timer probeTimer;
+    private int rejectedLogins;
     private long endRevision;
 
     ZkHandle(ZkContext context, int timeoutMs, Duration silenceLimit, Listener listener) {
@@ -97,40 +106,78 @@ final class ZkHandle {
         this.context = context;
         this.timeoutMs = timeoutMs;
         this.listener = listener;
+        this.hosts = new QuickHostProvider(context::address, InetAddress::getAllByName);
+        this.diagnosis = new TlsDiagnosis(context, this::probed);
     }
 
     void connect() {
+        if (link != Link.DOWN) {
+            return;
+        }
         ZkSecurity security = context.security();
         try {
-            material = security.material().orElse(null);
-            byte[] digest = security.digest();
-            RevisionClient made =
-                    new RevisionClient(context::address, timeoutMs, this::enqueue, security.settings(), context.loop());
+            security.checkFiles();
+            digest = security.digest();
+            long number = clientsEnded;
+            RevisionClient made = new RevisionClient(
+                    context, hosts, timeoutMs, ticket, event -> enqueue(number, event), this::rereadPasswordSoon);
             client = made;
             context.handleOpened();
             security.addAuthInfo(made, digest);
-            probeIfStillDown(PROBE_DELAY);
+            diagnosis.start();
         } catch (CoordinationException unusable) {
-            rejected(unusable);
+            connectLater(unusable);
         } catch (IOException | IllegalArgumentException failed) {
-            rejected(new ConnectionLostException(
+            connectLater(new ConnectionLostException(
                     "cannot create the ZooKeeper client: servers="
                             + context.address().servers(),
                     failed));
         }
     }
 
+    private void connectLater(CoordinationException cause) {
+        context.loop().schedule(REREAD_DELAY, this::connect);
+        rejected(cause);
+    }
+
+    /** Continues the session with a new client. ZooKeeper's can neither leave AuthFailed nor drop a password. */
+    private void replaceClient() {
+        RevisionClient old = client;
+        if (old != null) {
+            ticket = old.ticket();
+            down();
+            endClient();
+            connect();
+        }
+    }
+
+    /** The digest scheme accepts a wrong password as that of another user, so only a denied request reveals it. */
+    private void rereadPasswordSoon() {
+        if (digest != null && !isRereadDue) {
+            isRereadDue = true;
+            context.loop().schedule(REREAD_DELAY, this::rereadPassword);
+        }
+    }
+
+    private void rereadPassword() {
+        isRereadDue = false;
+        if (link == Link.UP && context.security().hasOtherDigestThan(digest)) {
+            replaceClient();
+        }
+    }
+
     /** Runs on ZooKeeper's event thread, which would log an error and continue without the event. */
-    private void enqueue(WatchedEvent event) {
+    private void enqueue(long clientNumber, WatchedEvent event) {
         try {
-            context.loop().execute(() -> onEvent(event));
+            context.loop().execute(() -> onEvent(clientNumber, event));
         } catch (RuntimeException | Error lost) {
             context.loop().fault(lost);
         }
     }
 
-    private void onEvent(WatchedEvent event) {
-        if (link != Link.DOWN && link != Link.UP) {
+    private void onEvent(long clientNumber, WatchedEvent event) {
+        RevisionClient source = client;
+        if (source == null || clientNumber != clientsEnded || link == Link.CLOSED) {
             return;
         }
         if (event.getType() != EventType.None) {
@@ -138,123 +185,134 @@ final class ZkHandle {
             return;
         }
         switch (event.getState()) {
-            case SyncConnected -> connected();
+            case SyncConnected -> connected(source);
             case Disconnected -> disconnected();
             case Expired, Closed -> expired();
-            case AuthFailed ->
-                rejected(new AccessDeniedException("ZooKeeper rejected the credentials: servers="
+            case AuthFailed -> {
+                replaceClient();
+                loginRejected(new AccessDeniedException("ZooKeeper rejected the credentials: servers="
                         + context.address().servers() + "; check user, password and keys"));
+            }
             default -> {
                 // Read-only mode and the built-in SASL client are disabled.
             }
         }
     }
 
-    private void connected() {
-        RevisionClient now = client;
+    private void connected(RevisionClient connected) {
+        long begun = ++login;
         Optional<Credentials> sasl = context.security().sasl();
-        if (now == null || sasl.isEmpty()) {
-            up();
+        if (sasl.isEmpty()) {
+            confirmLogin(connected, begun);
             return;
         }
-        AtomicReference<@Nullable SaslExchange> begun = new AtomicReference<>();
-        SaslExchange next = new SaslExchange(
-                sasl.get(), now, context.address().servers(), failure -> exchanged(begun.get(), failure));
-        begun.set(next);
-        exchange = next;
-        next.start();
+        isExchanging = true;
+        new SaslExchange(
+                        sasl.get(),
+                        connected,
+                        context.address().servers(),
+                        failure -> exchanged(connected, begun, failure))
+                .start();
     }
 
-    private void exchanged(@Nullable SaslExchange ended, @Nullable CoordinationException failure) {
-        if (ended == null || ended != exchange || link != Link.DOWN) {
+    private boolean isCurrent(long begun) {
+        return begun == login && link == Link.DOWN;
+    }
+
+    private void exchanged(RevisionClient connected, long begun, @Nullable CoordinationException failure) {
+        if (!isCurrent(begun)) {
             return;
         }
-        exchange = null;
+        isExchanging = false;
         brokenExchanges = 0;
         if (failure == null) {
-            up();
+            confirmLogin(connected, begun);
         } else {
-            rejected(failure);
+            leave(connected, begun, failure);
+        }
+    }
+
+    /**
+     * Sends the first request, because only its reply shows that the server has accepted the login. It reads the
+     * members of an embedded ensemble, which closes every connection when they change, so no watch is needed.
+     */
+    private void confirmLogin(RevisionClient connected, long begun) {
+        connected.read(ZooDefs.CONFIG_NODE, reply -> {
+            if (!isCurrent(begun)) {
+                return;
+            }
+            switch (reply.code()) {
+                case CONNECTIONLOSS, SESSIONEXPIRED, AUTHFAILED -> {
+                    // An event follows.
+                }
+                case SESSIONCLOSEDREQUIRESASLAUTH ->
+                    leave(
+                            connected,
+                            begun,
+                            ZkErrors.rejected(
+                                    reply.code(), "connect", context.address().servers()));
+                default -> {
+                    ZkNode node = reply.value();
+                    if (node != null && node.data() != null) {
+                        context.address().publishedIn(node.data()).ifPresent(context::follow);
+                    }
+                    up(connected);
+                }
+            }
+        });
+    }
+
+    /** Moves on from a server that has rejected the login, unless it closes the connection itself. */
+    private void leave(RevisionClient connected, long begun, CoordinationException cause) {
+        context.loop().schedule(LEAVE_DELAY, () -> {
+            if (isCurrent(begun)) {
+                context.runBlocking("failover", () -> connected.moveToNextServer(context.address()));
+            }
+        });
+        loginRejected(cause);
+    }
+
+    /** The client takes the servers in turn, so after this many rejections it has tried all that it can reach. */
+    private void loginRejected(CoordinationException cause) {
+        int servers = context.address().serverCount();
+        rejectedLogins = Math.min(rejectedLogins + 1, servers);
+        if (rejectedLogins == servers) {
+            rejected(cause);
         }
     }
 
     private void disconnected() {
-        boolean broken = exchange != null;
-        exchange = null;
+        login++;
         down();
-        if (broken) {
-            brokenExchanges++;
-            if (brokenExchanges >= BROKEN_EXCHANGES_MAX) {
+        diagnosis.start();
+        if (isExchanging) {
+            isExchanging = false;
+            brokenExchanges = Math.min(brokenExchanges + 1, BROKEN_EXCHANGES_MAX);
+            if (brokenExchanges == BROKEN_EXCHANGES_MAX) {
                 rejected(new AccessDeniedException(
                         "ZooKeeper repeatedly closed the connection during authentication: servers="
                                 + context.address().servers() + ", attempts=" + brokenExchanges
                                 + "; check that the servers offer SASL with DIGEST-MD5"));
-                return;
             }
         }
-        probeIfStillDown(PROBE_DELAY);
     }
 
-    private void probeIfStillDown(Duration delay) {
-        if (material != null && probeTimer == null && link == Link.DOWN) {
-            probeTimer = context.loop().schedule(delay, this::startProbe);
-        }
-    }
-
-    private void startProbe() {
-        probeTimer = null;
-        TlsMaterial used = material;
-        if (used == null || link != Link.DOWN || probe != null) {
-            return;
-        }
-        TlsProbe next = new TlsProbe(
-                used.context(), context.address().servers(), context.config().connectTimeout());
-        probe = next;
-        context.runBlocking("tls-probe", () -> {
-            Optional<String> tlsRejection = next.rejection();
-            context.loop().execute(() -> probed(next, tlsRejection));
-        });
-    }
-
-    private void probed(TlsProbe ended, Optional<String> tlsRejection) {
-        if (ended != probe) {
-            return;
-        }
-        probe = null;
-        if (link != Link.DOWN) {
-            return;
-        }
+    private void probed(Optional<CoordinationException> tlsRejection) {
         if (tlsRejection.isPresent()) {
-            rejected(new AccessDeniedException("TLS handshake with ZooKeeper failed on the certificates: "
-                    + tlsRejection.get() + ", servers=" + context.address().servers()
-                    + "; check the trust store, the host name in the server's certificate, and the client's own"
-                    + " certificate"));
-        } else {
-            probeIfStillDown(PROBE_PAUSE);
+            rejected(tlsRejection.get());
+            isRejectedByProbe = true;
+        } else if (isRejectedByProbe) {
+            rejection = null;
         }
     }
 
-    private void endProbe() {
-        ClientLoop.Timer timer = probeTimer;
-        probeTimer = null;
-        if (timer != null) {
-            timer.cancel();
-        }
-        TlsProbe running = probe;
-        probe = null;
-        if (running != null) {
-            running.cancel();
-        }
-    }
-
-    private void up() {
-        RevisionClient connected = client;
-        if (connected == null) {
-            return;
-        }
+    private void up(RevisionClient connected) {
         link = Link.UP;
+        rejection = null;
+        rejectedLogins = 0;
+        hosts.onAccepted();
         silence.start(connected);
-        endProbe();
+        diagnosis.stop();
         listener.onUp(connected);
         for (int i = waiting.size(); i > 0 && link == Link.UP; i--) {
             Waiter next = waiting.remove();
@@ -262,24 +320,6 @@ final class ZkHandle {
                 next.run(connected);
             }
         }
-        if (link == Link.UP) {
-            // Last, because a server that requires SASL gives its reason only for the first request.
-            followServers(connected);
-        }
-    }
-
-    /** An embedded ensemble closes every connection when its members change, so no watch is needed. */
-    private void followServers(RevisionClient connected) {
-        connected.read(ZooDefs.CONFIG_NODE, reply -> {
-            ZkNode node = reply.value();
-            if (node == null || node.data() == null) {
-                return;
-            }
-            context.address().publishedIn(node.data()).ifPresent(changed -> {
-                context.follow(changed);
-                ifUp(silence::start);
-            });
-        });
     }
 
     private void down() {
@@ -293,17 +333,14 @@ final class ZkHandle {
     private void expired() {
         down();
         link = Link.EXPIRED;
-        exchange = null;
+        rejection = null;
         endThreads();
         listener.onExpired();
     }
 
     private void rejected(CoordinationException cause) {
-        down();
-        link = Link.REJECTED;
         rejection = cause;
-        exchange = null;
-        endThreads();
+        isRejectedByProbe = false;
         rejectAll(cause);
         listener.onRejected(cause);
     }
@@ -383,9 +420,9 @@ final class ZkHandle {
         link = Link.CLOSED;
         silence.stop();
         rejectAll(context.calls().closedException("wait for ZooKeeper"));
-        if (open == null || before == Link.EXPIRED || before == Link.REJECTED) {
+        if ((open == null && ticket.sessionId() == 0) || before == Link.EXPIRED) {
             confirmed.accept(null);
-        } else if (before == Link.DOWN) {
+        } else if (open == null || before == Link.DOWN) {
             endThreads();
             confirmed.accept(new ConnectionLostException(
                     "ZooKeeper is unreachable, so the session will expire after its TTL: servers="
@@ -425,7 +462,15 @@ final class ZkHandle {
     }
 
     private void endThreads() {
-        endProbe();
+        hosts.stop();
+        endClient();
+    }
+
+    private void endClient() {
+        diagnosis.stop();
+        clientsEnded++;
+        login++;
+        isExchanging = false;
         RevisionClient ended = client;
         client = null;
         if (ended != null) {

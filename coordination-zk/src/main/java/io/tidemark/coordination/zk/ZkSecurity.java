@@ -1,13 +1,16 @@
 package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.spi.LibraryClasses;
 import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.spi.TlsMaterial;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.zookeeper.common.X509Util;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +39,14 @@ final class ZkSecurity {
         return new ZkClientSettings(tls);
     }
 
-    Optional<TlsMaterial> material() {
-        return tlsFiles.map(TlsCache::get);
+    /** Throws if a TLS file cannot be read, which ZooKeeper's client would only log. */
+    void checkFiles() {
+        tlsFiles.ifPresent(TlsCache::get);
+    }
+
+    /** Returns the reader of the TLS files, or empty for plaintext. */
+    Optional<Supplier<TlsMaterial>> material() {
+        return tlsFiles.map(files -> files::get);
     }
 
     /** Returns {@code user:password} for the digest scheme, or null if that scheme is not used. */
@@ -47,6 +56,15 @@ final class ZkSecurity {
         }
         Credentials given = credentials.get();
         return (given.user() + ":" + given.password().reveal()).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Returns whether the password has changed. One that cannot be read counts as unchanged. */
+    boolean hasOtherDigestThan(byte @Nullable [] used) {
+        try {
+            return !Arrays.equals(used, digest());
+        } catch (CoordinationException unreadable) {
+            return false;
+        }
     }
 
     /** Adds the digest credentials to a client before it connects. */

@@ -2,10 +2,13 @@ package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.ConnectionLostException;
+import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Listing;
+import io.tidemark.coordination.spi.RetryPause;
 import io.tidemark.coordination.spi.WatchFeed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,6 +16,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.WatchedEvent;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +30,15 @@ import org.jspecify.annotations.Nullable;
  * are read and no new event has arrived, the state is consistent at the highest revision of those replies. Under
  * continuous writes that may never happen, so after {@link #ROUNDS_MAX} rounds the changes are delivered with the
  * revision just before the first unprocessed event.
+ *
+ * <p><b>ACLs.</b> A server drops the events of a node that the client may not read, and sends none when an ACL is set.
+ * This class therefore polls the ACL version of the top node, and starts over when it changes. It also starts over,
+ * with backoff, after a rejected read.
  */
 final class ZkWatch {
     private static final int ROUNDS_MAX = 3;
     private static final int ROUND_NODES_MAX = 256;
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
 
     private final ZkContext context;
     private final WatchFeed feed;
@@ -41,8 +50,11 @@ final class ZkWatch {
     /** Changes read since the last delivery. */
     private final Map<Key, Change> gathered = new HashMap<>();
 
+    private final RetryPause pause = new RetryPause(FIRST_PAUSE, Duration.ofSeconds(1));
     private @Nullable RevisionClient client;
-    /** Incremented for each connection, so that stale replies can be ignored. */
+    /** The top node's ACL version before the snapshot; empty until it has been read. */
+    private OptionalInt aclVersion = OptionalInt.empty();
+    /** Incremented for each start, so that stale replies can be ignored. */
     private long generation;
 
     private boolean snapshotGiven;
@@ -73,9 +85,32 @@ final class ZkWatch {
         dirty.clear();
         reading.clear();
         gathered.clear();
+        aclVersion = OptionalInt.empty();
+        readAclVersion(connected);
         connected.watchBelow(top, code -> {
             if (startedGeneration == generation && !closed) {
                 onWatchSet(connected, startedGeneration, code);
+            }
+        });
+    }
+
+    void checkAcl() {
+        RevisionClient connected = client;
+        if (connected != null) {
+            readAclVersion(connected);
+        }
+    }
+
+    private void readAclVersion(RevisionClient connected) {
+        long startedGeneration = generation;
+        connected.aclVersion(top, version -> {
+            if (startedGeneration != generation) {
+                return;
+            }
+            if (aclVersion.isEmpty()) {
+                aclVersion = OptionalInt.of(version);
+            } else if (aclVersion.getAsInt() != version) {
+                onUp(connected);
             }
         });
     }
@@ -94,6 +129,7 @@ final class ZkWatch {
                     public void onRead(NodeReader.Result result) {
                         if (startedGeneration == generation && !closed) {
                             snapshotGiven = true;
+                            pause.reset();
                             revision = result.fromRevision();
                             feed.snapshot(new Listing(result.fromRevision(), result.entries()));
                             nextRound();
@@ -116,8 +152,20 @@ final class ZkWatch {
     }
 
     private void reject(Code code) {
-        feed.refuse(ZkErrors.rejected(
-                code, "watch dir=" + feed.dir(), context.address().servers()));
+        long rejectedGeneration = ++generation;
+        context.loop().scheduleNs(pause.nextNs(), () -> {
+            RevisionClient connected = client;
+            if (rejectedGeneration == generation && connected != null) {
+                onUp(connected);
+            }
+        });
+        CoordinationException cause = ZkErrors.rejected(
+                code, "watch dir=" + feed.dir(), context.address().servers());
+        if (cause instanceof ConnectionLostException) {
+            feed.degraded(cause);
+        } else {
+            feed.refuse(cause);
+        }
     }
 
     void onDown() {

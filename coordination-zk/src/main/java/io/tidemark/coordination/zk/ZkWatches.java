@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.spi.WatchFeed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.zookeeper.KeeperException.Code;
@@ -13,10 +14,13 @@ import org.slf4j.LoggerFactory;
 /** The watches of a client, all on its shared connection. Owned by the loop. */
 final class ZkWatches {
     private static final Logger LOG = LoggerFactory.getLogger(ZkWatches.class);
+    private static final Duration ACL_CHECK_INTERVAL = Duration.ofSeconds(3);
 
     private final ZkContext context;
     private final List<Open> open = new ArrayList<>();
     private @Nullable RevisionClient client;
+
+    private boolean isCheckDue;
 
     private record Open(ZkWatch watch, WatchFeed feed) {}
 
@@ -31,6 +35,19 @@ final class ZkWatches {
         if (connected != null) {
             watch.onUp(connected);
         }
+        scheduleAclCheck();
+    }
+
+    private void scheduleAclCheck() {
+        if (isCheckDue || open.isEmpty()) {
+            return;
+        }
+        isCheckDue = true;
+        context.loop().schedule(ACL_CHECK_INTERVAL, () -> {
+            isCheckDue = false;
+            open.forEach(each -> each.watch().checkAcl());
+            scheduleAclCheck();
+        });
     }
 
     /** Removes a watch, and the server-side watch if no other uses the same path. */
@@ -75,10 +92,6 @@ final class ZkWatches {
         for (Open each : List.copyOf(open)) {
             each.feed().refuse(cause);
         }
-    }
-
-    boolean isEmpty() {
-        return open.isEmpty();
     }
 
     void onEvent(WatchedEvent event) {

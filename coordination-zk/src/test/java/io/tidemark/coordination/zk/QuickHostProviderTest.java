@@ -6,6 +6,8 @@ import io.tidemark.coordination.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,22 @@ class QuickHostProviderTest {
         assertEquals(1, slowLookups.get());
         released.complete(true);
         awaitServer(provider, 1);
+    }
+
+    // A server that rejects the login has still established the session, which ZooKeeper reports as onConnected.
+    @Test
+    void shouldPauseLongerAfterEachRoundUntilALoginIsAccepted() {
+        QuickHostProvider provider = new QuickHostProvider(
+                () -> ZkAddress.parse(URI.create("zk://127.0.0.1:1,127.0.0.1:2")), InetAddress::getAllByName);
+        List<Long> pausesMs = new ArrayList<>();
+        for (int attempt = 0; attempt < 10; attempt++) {
+            if (attempt == 7) {
+                provider.onAccepted();
+            }
+            pausesMs.add(provider.nextPauseNs() / 1_000_000);
+            provider.onConnected();
+        }
+        assertEquals(List.of(0L, 0L, 100L, 0L, 112L, 0L, 126L, 0L, 0L, 100L), pausesMs);
     }
 
     @Test

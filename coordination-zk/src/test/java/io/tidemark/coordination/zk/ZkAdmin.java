@@ -3,13 +3,21 @@ package io.tidemark.coordination.zk;
 import io.tidemark.coordination.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
+import org.apache.zookeeper.server.auth.DigestAuthenticationProvider;
 
 /** Administrative actions through a plain ZooKeeper client. */
 final class ZkAdmin {
@@ -35,6 +43,29 @@ final class ZkAdmin {
             }
             client.create(path, null, ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
         });
+    }
+
+    /** Gives all nodes of a subtree to another digest user, as {@code setAcl -R} does. Users are name:password. */
+    static void changeOwner(String servers, String path, String from, String to) {
+        run(servers, 0, new byte[0], client -> {
+            client.addAuthInfo("digest", from.getBytes(StandardCharsets.UTF_8));
+            List<String> nodes = new ArrayList<>(ZKUtil.listSubTreeBFS(client, path));
+            Id owner = new Id("digest", digest(to));
+            // The top comes last, because a watch notices the change there.
+            Collections.reverse(nodes);
+            for (String node : nodes) {
+                int permissions = client.getACL(node, null).get(0).getPerms();
+                client.setACL(node, new ArrayList<>(List.of(new ACL(permissions, owner))), -1);
+            }
+        });
+    }
+
+    private static String digest(String user) {
+        try {
+            return DigestAuthenticationProvider.generateDigest(user);
+        } catch (NoSuchAlgorithmException missing) {
+            throw new AssertionError(missing);
+        }
     }
 
     /**

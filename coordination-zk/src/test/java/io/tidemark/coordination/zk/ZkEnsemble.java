@@ -22,7 +22,8 @@ final class ZkEnsemble extends ServiceEnsemble<ZkProcess> {
         super("zk", prepare(directory));
     }
 
-    private static List<ZkProcess> prepare(Path directory) {
+    /** Prepares the members without starting them. */
+    static List<ZkProcess> prepare(Path directory) {
         List<ZkProcess> members = new ArrayList<>();
         List<String> lines = new ArrayList<>();
         for (int i = 1; i <= MEMBERS; i++) {

@@ -60,7 +60,7 @@ final class ZkProcess extends ServiceMember {
         return this;
     }
 
-    /** Sets a system property of the server's JVM. */
+    /** Sets a system property of the server's JVM from its next start. The last value counts. */
     ZkProcess withProperty(String key, String value) {
         jvmOptions.add("-D" + key + "=" + value);
         return this;
@@ -69,6 +69,9 @@ final class ZkProcess extends ServiceMember {
     /** Serves clients on an encrypted port, whose identity this is; a plain port stays for the tests. */
     ZkProcess withTls(TestIdentity own, TestIdentity trusted, String clientAuth) {
         identity = Optional.of(own);
+        if (clientPort != 0) {
+            plainPort = FreePorts.next();
+        }
         with("serverCnxnFactory", "org.apache.zookeeper.server.NettyServerCnxnFactory");
         with("ssl.keyStore.location", own.bothPem().toString());
         with("ssl.keyStore.type", "PEM");
@@ -192,6 +195,11 @@ final class ZkProcess extends ServiceMember {
     @Override
     public int port() {
         return clientPort;
+    }
+
+    /** Returns the {@code host:port} that needs no TLS. */
+    String plainAddress() {
+        return "127.0.0.1:" + plainPort;
     }
 
     /** Where a client finds its keys. */

@@ -23,6 +23,7 @@ import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
+import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchView;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -140,6 +141,43 @@ class ZkSecurityTest {
             Txn txn = Txn.builder().createEphemeral(KEY, VALUE, session).build();
             assertInstanceOf(TxnResult.Committed.class, Await.value(client.commit(txn)));
             Await.until(() -> "the watch to see the key", () -> view.values().containsKey(KEY.path()));
+        }
+    }
+
+    // The connection stays up, because ZooKeeper treats the wrong password as that of another user.
+    @Test
+    void shouldUseACorrectedDigestPassword() {
+        AtomicReference<String> password = new AtomicReference<>("wrong");
+        CoordinationConfig changing = config().credentials(Credentials.password("member", Secret.from(password::get)))
+                .build();
+        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory);
+                Coordination owner = Coordinations.open(server.uri("/test"), user("member", PASSWORD));
+                Coordination client = Coordinations.open(server.uri("/test"), changing)) {
+            Await.value(owner.commit(create(KEY)));
+            WatchView view = new WatchView();
+            assertDenied(client.watch(Key.ROOT, view).ready());
+            password.set(PASSWORD);
+            Await.until(() -> "the watch to see the key", () -> view.has(KEY));
+        }
+    }
+
+    // The server sends no event for the new ACL, nor for a key that the client may not read.
+    @Test
+    void shouldResynchronizeAWatchAfterItsAclWasRevoked() {
+        String member = "member:" + PASSWORD;
+        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory);
+                Coordination client = Coordinations.open(server.uri("/test"), user("member", PASSWORD));
+                Coordination other = Coordinations.open(server.uri("/test"), user("other", "own"))) {
+            Await.value(client.commit(create(KEY)));
+            WatchView view = new WatchView();
+            Watch watch = client.watch(Key.ROOT, view);
+            Await.done(watch.ready());
+            ZkAdmin.changeOwner(server.servers(), "/test", member, "other:own");
+            Await.value(other.commit(create(Key.of("/unseen"))));
+            Await.until(() -> "an interruption", () -> watch.interruption().isPresent());
+            assertInstanceOf(AccessDeniedException.class, watch.interruption().orElseThrow());
+            ZkAdmin.changeOwner(server.servers(), "/test", "other:own", member);
+            Await.until(() -> "the watch to see the key", () -> view.has(Key.of("/unseen")));
         }
     }
 
