@@ -93,7 +93,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         roles = new RoleDriver(brokerId, calls, disk, lanes, log, context.observer());
         metadata = newMetadataApplier(brokerId, disk);
         metadata.begin(nowNs);
-        failedReplicas = new FailedReplicas(view, roles, calls, coordination, disk, this::loseRegistration);
+        failedReplicas = new FailedReplicas(view, roles, calls, coordination, disk);
         failedReplicas.onWritten(metadata::partitionSeen);
         rollbacks = new RollbackDetector(brokerId, coordination, calls, disk, onRejected, this::attemptFailed);
         roles.onNameTaken(metadata::readAgain);

@@ -4,7 +4,6 @@ import io.tidemark.conductor.RoleDriver.Fault;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.conductor.session.BrokerDirectory;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
@@ -51,17 +50,6 @@ final class FailedReplicas {
         private long sinceNs;
         private long dueNs;
         private long pauseNs = PAUSE_MIN_NS;
-    }
-
-    @SuppressWarnings("UnusedVariable")
-    FailedReplicas(
-            ClusterView view,
-            RoleDriver roles,
-            CoordinationCalls calls,
-            Coordination coordination,
-            BrokerDirectory disk,
-            Consumer<String> unused) {
-        this(view, roles, calls, coordination, (MaintenanceAgent) disk);
     }
 
     FailedReplicas(

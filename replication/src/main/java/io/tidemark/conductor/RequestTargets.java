@@ -1,11 +1,13 @@
 package io.tidemark.conductor;
 
+import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.failure.FailureDetector;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.LogEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -99,7 +101,14 @@ record RequestTargets(
 
     @Override
     public Optional<LogEnd> logEnd(PartitionId id) {
-        return roles.logEnd(id);
+        ClusterView view = state.view();
+        StoredPartition known = view.partition(id);
+        Map<Integer, BrokerRegistration> brokers = view.registrations();
+        BrokerRegistration own = brokers.get(plane.brokerId());
+        boolean isHidden = known != null
+                && own != null
+                && own.isMistakenForCopy(known.state(), brokers.get(view.controllerBroker()));
+        return isHidden ? Optional.of(LogEnd.CORRUPT) : roles.logEnd(id);
     }
 
     @Override

@@ -2,6 +2,8 @@ package io.tidemark.image;
 
 import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
 import io.tidemark.wire.PartitionLanes;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     writes, fsynced or not; 0 if it never was
  * @param partitionMemoryBytes the heap that the broker has for partitions, or 0 if it states no limit
  * @param fileNames how the disk of the data directory treats names
+ * @param knowsLostEntries whether the release tells an entry that is marked as {@link Replica#LOST} from an old one
  */
 public record BrokerRegistration(
         int broker,
@@ -36,7 +39,8 @@ public record BrokerRegistration(
         @Nullable Endpoint kafka,
         long copiedAt,
         long partitionMemoryBytes,
-        FileNames fileNames) {
+        FileNames fileNames,
+        boolean knowsLostEntries) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -59,6 +63,53 @@ public record BrokerRegistration(
             throw new IllegalArgumentException("invalid broker registration: broker=" + broker + ", lanes=" + lanes
                     + "; a broker has 1 to " + PartitionLanes.LANES_MAX);
         }
+    }
+
+    /** Creates a registration as releases up to 0.4 write it. */
+    public BrokerRegistration(
+            int broker,
+            long incarnation,
+            long intactSince,
+            long storedSince,
+            String host,
+            int port,
+            int lanes,
+            String rack,
+            String storageId,
+            Status status,
+            int schemaVersion,
+            @Nullable Endpoint kafka,
+            long copiedAt,
+            long partitionMemoryBytes,
+            FileNames fileNames) {
+        this(
+                broker,
+                incarnation,
+                intactSince,
+                storedSince,
+                host,
+                port,
+                lanes,
+                rack,
+                storageId,
+                status,
+                schemaVersion,
+                kafka,
+                copiedAt,
+                partitionMemoryBytes,
+                fileNames,
+                false);
+    }
+
+    /**
+     * Returns whether a controller would mistake this broker's lost log for a restored copy. It would then compare the
+     * logs, and elect one without an operator's consent.
+     */
+    public boolean isMistakenForCopy(PartitionState state, @Nullable BrokerRegistration controller) {
+        return state.entryOf(broker) == Replica.LOST
+                && state.assignment().size() + state.adding().size() > 1
+                && copiedAt >= storedSince
+                && (controller == null || !controller.knowsLostEntries);
     }
 
     /** Returns the oldest incarnation whose ISR or ELR entries are still valid under the given durability. */
@@ -86,7 +137,8 @@ public record BrokerRegistration(
                 kafka,
                 copiedAt,
                 partitionMemoryBytes,
-                fileNames);
+                fileNames,
+                knowsLostEntries);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

@@ -63,6 +63,9 @@ public final class MetadataJson {
             if (registration.fileNames() != FileNames.CASE_SENSITIVE) {
                 json.writeStringField("fileNames", registration.fileNames().name());
             }
+            if (registration.knowsLostEntries()) {
+                json.writeBooleanField("knowsLostEntries", true);
+            }
             Endpoint kafka = registration.kafka();
             if (kafka != null) {
                 json.writeStringField("kafkaHost", kafka.host());
@@ -88,7 +91,8 @@ public final class MetadataJson {
                 fields.has("kafkaPort") ? new Endpoint(fields.text("kafkaHost"), fields.intField("kafkaPort")) : null,
                 fields.has("copiedAt") ? fields.longField("copiedAt") : 0,
                 fields.has("partitionMemoryBytes") ? fields.longField("partitionMemoryBytes") : 0,
-                fields.has("fileNames") ? fields.constant("fileNames", FileNames.class) : FileNames.CASE_SENSITIVE));
+                fields.has("fileNames") ? fields.constant("fileNames", FileNames.class) : FileNames.CASE_SENSITIVE,
+                fields.has("knowsLostEntries") && fields.booleanField("knowsLostEntries")));
     }
 
     public static byte[] encode(TopicState topic) {

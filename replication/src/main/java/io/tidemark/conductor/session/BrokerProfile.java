@@ -46,6 +46,7 @@ public record BrokerProfile(
                 kafka,
                 kept.copiedAt(),
                 partitionMemoryBytes,
-                fileNames);
+                fileNames,
+                true);
     }
 }
