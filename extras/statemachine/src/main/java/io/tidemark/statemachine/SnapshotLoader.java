@@ -9,6 +9,7 @@ import io.tidemark.statemachine.core.StoredSnapshot;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +17,10 @@ import org.slf4j.LoggerFactory;
 /** One attempt to restore the newest usable snapshot: a pass that verifies, then a pass that streams. */
 final class SnapshotLoader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotLoader.class);
+    private static final long PAUSE_NS = 500_000_000;
+
+    /** Longer than a running host takes to replace a request. */
+    private static final long SILENCE_MAX_NS = 10_000_000_000L;
 
     private final HostContext host;
     private final HostMonitor monitor;
@@ -52,12 +57,37 @@ final class SnapshotLoader implements AutoCloseable {
         } else if (logStart != reader.startOf(host.settings.commands())) {
             throw new TidemarkException(ErrorCode.OFFSET_NOT_AVAILABLE, "the log was trimmed during the search", null);
         } else if (logStart > 0 || replica.isRestoreIncomplete()) {
-            // A running host takes over a request that stays unanswered.
-            host.tryAppend(Records.snapshotRequest(host.id, host.newId()));
+            if (awaitSnapshot(logStart)) {
+                throw new TidemarkException(ErrorCode.OFFSET_NOT_AVAILABLE, "a new snapshot has been written", null);
+            }
             throw new IllegalStateException("no intact snapshot reaches the log: logStartOffset=" + logStart
                     + ", topic=" + host.settings.snapshots().topic() + "; keep the other hosts running until one has"
                     + " written a snapshot, and start this one again; if none runs, restore both topics from a backup");
         }
+    }
+
+    /** Requests a snapshot, and waits for it while the topics show that another host is running. */
+    private boolean awaitSnapshot(long logStart) {
+        // A running host takes over a request that stays unanswered.
+        host.tryAppend(Records.snapshotRequest(host.id, host.newId()));
+        host.obstacle = "waiting for another host to write a snapshot, because none that is intact reaches the log";
+        LOG.warn("state machine {} is {}", host.settings.name(), host.obstacle);
+        final long silenceNs = Math.min(SILENCE_MAX_NS, host.settings.timeout().toNanos());
+        long commandsEnd = -1;
+        long snapshotsEnd = -1;
+        for (long grownNs = System.nanoTime(); System.nanoTime() - grownNs < silenceNs; ) {
+            LockSupport.parkNanos(PAUSE_NS);
+            checkRunning.run();
+            final long commands = reader.endOf(host.settings.commands());
+            final long snapshots = reader.endOf(host.settings.snapshots());
+            if (snapshots != snapshotsEnd && !reader.scan(0).from(logStart).isEmpty()) {
+                return true;
+            }
+            grownNs = commands != commandsEnd || snapshots != snapshotsEnd ? System.nanoTime() : grownNs;
+            commandsEnd = commands;
+            snapshotsEnd = snapshots;
+        }
+        return false;
     }
 
     private void restoreAny(Replica replica, List<StoredSnapshot> newestFirst, long logStart) {

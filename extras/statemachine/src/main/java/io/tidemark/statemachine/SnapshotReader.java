@@ -48,6 +48,10 @@ final class SnapshotReader implements AutoCloseable {
         return Objects.requireNonNull(consumer.beginningOffsets(List.of(either)).get(either));
     }
 
+    long endOf(TopicPartition either) {
+        return Objects.requireNonNull(consumer.endOffsets(List.of(either)).get(either));
+    }
+
     /** Verifies the snapshots from an offset, or from the topic's start if that is higher, to its present end. */
     SnapshotScan scan(long from) {
         open(from);

@@ -213,7 +213,7 @@ class ReplicatedTest {
             await(
                     "the warning",
                     () -> log.list.stream()
-                            .anyMatch(line -> line.getFormattedMessage().contains(name + " has written nothing")));
+                            .anyMatch(line -> line.getFormattedMessage().contains(name + ": the snapshot hangs")));
             assertEquals(1, other.submit(1L).join());
         } finally {
             release.complete(null);
@@ -227,8 +227,9 @@ class ReplicatedTest {
         await("a trim", () -> host.submit(1L).join() > 0 && Cluster.startOffset(client, name + ".snapshots") > 0);
         host.close();
         client.admin().deleteRecords(name + ".snapshots", 0, -1);
-        final HostStoppedException stopped =
-                failure(HostStoppedException.class, start(new Counter(), on(2)).ready());
+        final HostStoppedException stopped = failure(
+                HostStoppedException.class,
+                start(new Counter(), on(2).timeout(Duration.ofSeconds(1))).ready());
         assertTrue(stopped.getMessage().contains("no intact snapshot"), stopped.getMessage());
     }
 

@@ -80,10 +80,9 @@ class SnapshotFaultsTest extends OneBroker {
         final long lost = running.appliedOffset();
         client.admin().deleteRecords(SNAPSHOTS, 0, -1);
 
-        failure(HostStoppedException.class, start(new Counter()).ready());
-
-        await("a snapshot", () -> running.status().snapshots().lastOffset() > lost);
         assertEquals(2, sumOfNewHost());
+
+        await("the announcement", () -> running.status().snapshots().lastOffset() > lost);
     }
 
     @Test
