@@ -66,6 +66,7 @@ final class PropertyNames {
     static final ConfigKey ENABLED = new ConfigKey(Target.STARTER, "enabled");
     static final ConfigKey BROKER_ENABLED = new ConfigKey(Target.STARTER, "broker.enabled");
     static final ConfigKey MACHINE_NAME = new ConfigKey(Target.STARTER, "machine.name");
+    static final ConfigKey MACHINE_STRICT_RESULTS = new ConfigKey(Target.STARTER, "machine.strict.results");
     static final ConfigKey BOOTSTRAP_SERVERS = new ConfigKey(Target.CLIENT, "bootstrap.servers");
 
     static final String PREFIX = "tidemark";
@@ -77,7 +78,7 @@ final class PropertyNames {
     private static final int TYPO_LENGTH_MIN = 7;
 
     private static final Map<String, ConfigKey> KEYS = Stream.of(
-                    Stream.of(ENABLED, BROKER_ENABLED, MACHINE_NAME, BOOTSTRAP_SERVERS),
+                    Stream.of(ENABLED, BROKER_ENABLED, MACHINE_NAME, MACHINE_STRICT_RESULTS, BOOTSTRAP_SERVERS),
                     BrokerConfig.keys().stream().map(name -> new ConfigKey(Target.BROKER, name)),
                     ClientConfig.keys().stream().map(name -> new ConfigKey(Target.CLIENT, name)))
             .flatMap(Function.identity())

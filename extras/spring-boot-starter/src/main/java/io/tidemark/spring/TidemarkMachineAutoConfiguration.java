@@ -44,6 +44,7 @@ public final class TidemarkMachineAutoConfiguration {
         Broker broker = properties.bootstrapServers().isPresent() ? null : brokers.getIfUnique();
         Replicated.Builder builder =
                 broker == null ? Replicated.builder(name, client) : Replicated.builder(name, broker);
+        builder.strictResults(properties.hasStrictResults());
         customizers.orderedStream().forEach(customizer -> customizer.accept(builder));
         return start(builder, machine, new MachineCodecs(beans, machine));
     }

@@ -88,6 +88,10 @@ final class TidemarkProperties {
         return value(PropertyNames.MACHINE_NAME).orElse("").strip();
     }
 
+    boolean hasStrictResults() {
+        return flag(PropertyNames.MACHINE_STRICT_RESULTS).orElse(false);
+    }
+
     private boolean hasAny(Target target) {
         return values.keySet().stream().anyMatch(key -> key.target() == target);
     }

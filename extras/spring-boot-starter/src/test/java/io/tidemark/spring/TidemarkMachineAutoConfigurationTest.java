@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.actuate.health.HealthIndicator;
@@ -46,6 +47,13 @@ final class TidemarkMachineAutoConfigurationTest {
         @Override
         public List<Sell> apply(long offset, long timeMs, Sell sell) {
             return List.of(new Sell(sell.item(), 10 / sell.count()));
+        }
+    }
+
+    static class ChangedShop extends Stateless<Sell, List<Sell>> {
+        @Override
+        public List<Sell> apply(long offset, long timeMs, Sell sell) {
+            return List.of();
         }
     }
 
@@ -105,6 +113,28 @@ final class TidemarkMachineAutoConfigurationTest {
             assertThrows(CompletionException.class, node.submit(new Sell("pear", 0))::join);
             assertEquals("DOWN", health(context));
         });
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldBeDownAfterAChangeOfResultsOnlyIfStrict() {
+        withShop()
+                .run(context -> context.getBean(Service.class)
+                        .node()
+                        .submit(new Sell("pear", 2))
+                        .join());
+        for (boolean isStrict : List.of(false, true)) {
+            withBroker()
+                    .withPropertyValues("tidemark.machine-name=shop")
+                    .withPropertyValues(isStrict ? "tidemark.machine-strict-results=true" : "other=")
+                    .withBean(ChangedShop.class)
+                    .run(context -> {
+                        Replicated<?, ?> node = context.getBean(Replicated.class);
+                        node.ready().join();
+                        assertTrue(node.status().resultsDiffer());
+                        assertEquals(isStrict ? "DOWN" : "UP", health(context));
+                    });
+        }
     }
 
     @Test

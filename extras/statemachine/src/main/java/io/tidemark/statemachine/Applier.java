@@ -17,6 +17,7 @@ import io.tidemark.statemachine.core.Limits;
 import io.tidemark.statemachine.core.Outcome;
 import io.tidemark.statemachine.core.Replica;
 import io.tidemark.statemachine.core.SnapshotTask;
+import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -104,7 +105,7 @@ final class Applier implements Runnable, RecordHandler, Replica.Events {
         if (host.failedOffset >= 0 || needsSnapshot) {
             return;
         }
-        upkeep.recordResults(System.nanoTime(), true);
+        upkeep.leave();
         try {
             Thread.interrupted();
             checkpoints.write();
@@ -132,7 +133,10 @@ final class Applier implements Runnable, RecordHandler, Replica.Events {
             host.hold.onFellBehind(System.nanoTime());
         } catch (TidemarkException e) {
             final boolean deleted = e instanceof UnknownTopicException && !needsSnapshot;
-            if (!e.retriable() || deleted || e instanceof ClientClosedException) {
+            // An operator can restore a login or a right. At the start, a rejection more likely means a wrong setting.
+            final boolean isDenied = context.ready
+                    && (e.reason() == ErrorCode.AUTHENTICATION_FAILED || e.reason() == ErrorCode.AUTHORIZATION_FAILED);
+            if (!(e.retriable() || isDenied) || deleted || e instanceof ClientClosedException) {
                 throw e;
             }
             serveReads();
@@ -221,6 +225,7 @@ final class Applier implements Runnable, RecordHandler, Replica.Events {
     private void poll() {
         if (!host.ready.isDone() && hasCaughtUp()) {
             upkeep.observe(System.nanoTime());
+            upkeep.judge();
             context.enter(State.READY, null);
             host.onReady();
         }
@@ -312,10 +317,13 @@ final class Applier implements Runnable, RecordHandler, Replica.Events {
     @Override
     public void onSnapshotRequest(long id, Supplier<SnapshotTask> capture) {
         host.snapshots.onRequest(replica.nextOffset() - 1, id, () -> {
-            upkeep.requireAgreement();
+            if (context.ready) {
+                upkeep.judge();
+            }
+            host.snapshots.checkMayWrite();
             checkpoints.write();
             final SnapshotTask task = capture.get();
-            upkeep.compareBelow(task.offset());
+            upkeep.beginComparison();
             return task;
         });
     }

@@ -43,8 +43,11 @@ final class HostContext {
     /** The id of the commands topic, once it is known. */
     volatile @Nullable UUID topicId;
 
-    /** How this host has diverged, or null. */
+    /** How this host's results differ from those of others, or null. */
     volatile @Nullable String divergence;
+
+    /** The host that should write the snapshots because of differing results, or 0. */
+    volatile long betterHost;
 
     /** Whether commands must wait for a snapshot. */
     volatile boolean isLogFull;
@@ -80,6 +83,11 @@ final class HostContext {
     void enter(MachineStatus.State next, @Nullable String reason) {
         obstacle = reason;
         phase = next;
+    }
+
+    /** Returns whether differing results make this host unhealthy, and keep it from writing any snapshot. */
+    boolean hasDiverged() {
+        return settings.isStrict() && divergence != null;
     }
 
     void sampleProgress(long nowNs) {

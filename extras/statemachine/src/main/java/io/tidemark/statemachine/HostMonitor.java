@@ -114,12 +114,14 @@ final class HostMonitor {
         if (end != null) {
             state = end instanceof HostStoppedException ? State.STOPPED : State.CLOSED;
             reason = String.valueOf(end.getMessage());
-        } else if (divergence != null) {
+        } else if (divergence != null && context.settings.isStrict()) {
             state = State.DIVERGED;
             reason = divergence;
         } else if (state == State.READY && outage != null) {
             state = State.UNAVAILABLE;
             reason = outage;
+        } else if (state == State.READY && divergence != null) {
+            reason = divergence;
         }
         return new MachineStatus(
                 context.settings.name(),
@@ -133,7 +135,8 @@ final class HostMonitor {
                 host.submissions.pending(),
                 host.reads.pending(),
                 copy.logBytes,
-                snapshots);
+                snapshots,
+                end == null && divergence != null);
     }
 
     private @Nullable String outage(long lag) {
@@ -156,7 +159,7 @@ final class HostMonitor {
         final long ageMs = time == null ? -1 : Math.max(0, System.currentTimeMillis() - time.toEpochMilli());
         return List.of(
                 gauge("ready", "1 while the host is healthy", labels, state == State.READY ? 1 : 0),
-                gauge("diverged", "1 if its results differ from the log's", labels, state == State.DIVERGED ? 1 : 0),
+                gauge("diverged", "1 if its results are the odd ones", labels, status.resultsDiffer() ? 1 : 0),
                 gauge("stopped", "1 if the host has failed permanently", labels, state == State.STOPPED ? 1 : 0),
                 gauge("applied.offset", "Offset of the last applied record", labels, status.appliedOffset()),
                 gauge("lag", "Committed records that are not applied", labels, status.lag()),

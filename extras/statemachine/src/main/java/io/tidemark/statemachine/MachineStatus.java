@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the state machine's name
  * @param state whether the host serves calls
- * @param reason why the state is not {@link State#READY}, or empty
+ * @param reason why the state is not {@link State#READY}, or else how the results differ, or empty
  * @param appliedOffset the offset of the last applied record, or -1
  * @param lag the committed records that the host has not applied, by an end offset that is about a second old
  * @param isLeader whether this host has an active term
@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param pendingReads this host's reads that have not run
  * @param logBytes an upper estimate of the untrimmed commands, without those before a snapshot that the host restored
  * @param snapshots the last snapshot of any host, and the failures of this one
+ * @param resultsDiffer whether this host's results are the odd ones among the hosts, or contradict earlier hosts
  */
 public record MachineStatus(
         String name,
@@ -31,7 +32,38 @@ public record MachineStatus(
         int pendingCommands,
         int pendingReads,
         long logBytes,
-        Snapshots snapshots) {
+        Snapshots snapshots,
+        boolean resultsDiffer) {
+    /** Creates a status whose results differ only in the state {@link State#DIVERGED}. */
+    public MachineStatus(
+            String name,
+            State state,
+            String reason,
+            long appliedOffset,
+            long lag,
+            boolean isLeader,
+            long term,
+            int version,
+            int pendingCommands,
+            int pendingReads,
+            long logBytes,
+            Snapshots snapshots) {
+        this(
+                name,
+                state,
+                reason,
+                appliedOffset,
+                lag,
+                isLeader,
+                term,
+                version,
+                pendingCommands,
+                pendingReads,
+                logBytes,
+                snapshots,
+                state == State.DIVERGED);
+    }
+
     /** The states of a host. Only {@link #READY} is healthy. */
     public enum State {
         /** It waits for the brokers and its topics. */
@@ -44,7 +76,7 @@ public record MachineStatus(
         READY,
         /** It cannot reach its log, or the application blocks it. It continues when that ends. */
         UNAVAILABLE,
-        /** Its results differ from those in the log. It still serves calls, but writes no snapshot. */
+        /** Its results differ, and it has {@code strictResults}. It still serves calls, but writes no snapshot. */
         DIVERGED,
         /** It has failed permanently. */
         STOPPED,

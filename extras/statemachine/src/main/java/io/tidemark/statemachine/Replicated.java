@@ -151,9 +151,11 @@ public final class Replicated<C, R> implements AutoCloseable {
     }
 
     /**
-     * Has this host write a snapshot, in addition to the automatic ones.
+     * Has this host write a snapshot, in addition to the automatic ones. Another host writes it if this host's results
+     * are the odd ones, or if its snapshot hangs.
      *
-     * @return the snapshot's offset, once it is stored and has been read back. Fails on a host that has diverged
+     * @return the snapshot's offset, once it is stored and has been read back. Fails on a host that is {@link
+     *     MachineStatus.State#DIVERGED}
      */
     public CompletableFuture<Long> snapshot() {
         host.checkNotInMachine();
@@ -223,6 +225,7 @@ public final class Replicated<C, R> implements AutoCloseable {
         private Duration leaderTimeout = Duration.ofSeconds(5);
         private boolean mayLead = true;
         private boolean checksResults = true;
+        private boolean isStrict;
         private @Nullable Supplier<? extends StateMachine<?, ?>> spares;
 
         private Builder(String name, @Nullable Broker broker, @Nullable Client client) {
@@ -277,11 +280,22 @@ public final class Replicated<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets whether this host compares its results with those in the log. Default true. Without that, its snapshots
-         * make its state that of all hosts, even if it contradicts results that callers have seen.
+         * Sets whether this host compares its results with those of other hosts. Default true. Without that, its
+         * snapshots make its state that of all hosts, even if it contradicts results that callers have seen.
          */
         public Builder checkResults(boolean value) {
             checksResults = value;
+            return this;
+        }
+
+        /**
+         * Sets whether differing results make this host {@link MachineStatus.State#DIVERGED}, in which it writes no
+         * snapshot. That can affect all hosts at once. Default false: the host reports the difference in its status,
+         * stays healthy, and leaves snapshots to a better host while one writes them. Has no effect on a host that does
+         * not {@linkplain #checkResults check its results}.
+         */
+        public Builder strictResults(boolean value) {
+            isStrict = value;
             return this;
         }
 
@@ -336,6 +350,7 @@ public final class Replicated<C, R> implements AutoCloseable {
                     leaderTimeout,
                     mayLead,
                     checksResults,
+                    isStrict,
                     spares);
             // Validates the longer topic name.
             settings.snapshots();

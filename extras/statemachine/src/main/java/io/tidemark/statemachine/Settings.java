@@ -23,6 +23,7 @@ record Settings(
         Duration leaderTimeout,
         boolean mayLead,
         boolean checksResults,
+        boolean isStrict,
         @Nullable Supplier<? extends StateMachine<?, ?>> spares) {
     TopicPartition commands() {
         return new TopicPartition(name + ".commands", 0);

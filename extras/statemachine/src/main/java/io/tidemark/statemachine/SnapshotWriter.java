@@ -37,10 +37,23 @@ final class SnapshotWriter {
     private @Nullable TidemarkException requestFailure;
     private @Nullable SnapshotTask writing;
     private long requestOffset;
+    private boolean isOwnRequest;
     private boolean hasStalled;
 
     /** The deadline is for the request to appear in the log. */
     private record Attempt(long id, long deadlineNs, CompletableFuture<Long> future) {}
+
+    /** Ends an attempt without a failure, because a better host should write the snapshot. */
+    private static final class Declined extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        final long betterHost;
+
+        Declined(long betterHost) {
+            super("the snapshot is left to another host, because this host's results differ");
+            this.betterHost = betterHost;
+        }
+    }
 
     SnapshotWriter(
             HostContext host, Hold hold, SnapshotSchedule schedule, HostMonitor monitor, @Nullable SpareMachine spare) {
@@ -168,6 +181,7 @@ final class SnapshotWriter {
                 return;
             }
             // A request that has timed out is still served, or an overloaded host would never write a snapshot.
+            isOwnRequest = current != null;
             final Attempt attempt = current == null ? new Attempt(id, 0, host.newFuture()) : current;
             current = attempt;
             requestOffset = offset;
@@ -195,6 +209,10 @@ final class SnapshotWriter {
     private void finish(Attempt attempt, CompletableFuture<SnapshotTask> captured, @Nullable Throwable thrown) {
         final Throwable failure =
                 thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        if (failure instanceof Declined declined) {
+            passOn(attempt, declined.betterHost);
+            return;
+        }
         final boolean closed;
         synchronized (this) {
             closed = rejection != null;
@@ -225,6 +243,40 @@ final class SnapshotWriter {
         }
     }
 
+    /** Can be repeated. A request that another host has passed on is not passed on again. */
+    private void passOn(Attempt attempt, long betterHost) {
+        final TidemarkException timeout = new TidemarkException(
+                ErrorCode.REQUEST_TIMED_OUT,
+                "this host leaves snapshots to others because its results differ, but none has written one: name="
+                        + host.settings.name() + "; see the snapshot failures of the other hosts",
+                null);
+        synchronized (this) {
+            if (!Thread.currentThread().equals(thread) || rejection != null) {
+                return;
+            }
+            awaited.add(requestOffset, attempt.future, timeout, System.nanoTime());
+            hold.onWriting(false, System.nanoTime());
+            current = null;
+            thread = null;
+            writing = null;
+            if (!isOwnRequest) {
+                return;
+            }
+        }
+        host.tryAppend(Records.snapshotRequest(betterHost, host.newId()));
+    }
+
+    /** Throws if this host's results keep it from writing a snapshot now. */
+    void checkMayWrite() {
+        final long betterHost = host.betterHost;
+        if (host.hasDiverged()) {
+            throw new IllegalStateException(host.divergence);
+        }
+        if (betterHost != 0) {
+            throw new Declined(betterHost);
+        }
+    }
+
     private void write(SnapshotTask task, CompletableFuture<Void> comparison) {
         synchronized (this) {
             writing = task;
@@ -236,6 +288,7 @@ final class SnapshotWriter {
             try (task) {
                 host.sizeLimit.refresh(host.client.admin());
                 comparison.join();
+                checkRunning();
                 topicId = upload.write(task);
             }
             if (spare != null) {
@@ -251,9 +304,10 @@ final class SnapshotWriter {
         if (rejection != null) {
             throw rejection;
         }
+        checkMayWrite();
     }
 
-    /** Lets the snapshot in progress be written, because its results agree with the log's, or else fails it. */
+    /** Lets the snapshot in progress continue, because its results have been compared, or else fails it. */
     void onCompared(@Nullable Exception failure) {
         final CompletableFuture<Void> comparison;
         synchronized (this) {

@@ -3,13 +3,13 @@ package io.tidemark.statemachine;
 import static io.tidemark.statemachine.Cluster.await;
 import static io.tidemark.statemachine.Cluster.failure;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.statemachine.MachineStatus.State;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications that change their logic, with and without an upgrade. */
@@ -41,11 +41,11 @@ class ChangedLogicTest extends OneBroker {
     }
 
     @Test
-    void shouldReportADivergenceOnReplayAndWriteNoSnapshot() {
+    void shouldReportADivergenceOnReplayAndWriteNoSnapshotWhenStrict() {
         try (var first = start(new Counter())) {
             first.submit(5L).join();
         }
-        final var changed = start(new Doubling());
+        final var changed = start(new Doubling(), builder().strictResults(true));
 
         awaitState(changed, State.DIVERGED);
         assertTrue(failure(IllegalStateException.class, changed.snapshot())
@@ -59,23 +59,38 @@ class ChangedLogicTest extends OneBroker {
     }
 
     @Test
-    void shouldLetOnlyOneOfTwoDifferentHostsWriteSnapshots() {
-        final var hosts = List.of(start(new Counter()), start(new Doubling()));
-        hosts.forEach(host -> host.ready().join());
-        hosts.stream().map(host -> host.submit(1L)).toList().forEach(CompletableFuture::join);
+    void shouldReportChangedResultsAndStayHealthyByDefault() {
+        try (var first = start(new Counter())) {
+            first.submit(5L).join();
+        }
+        final var changed = start(new Doubling());
+        changed.ready().join();
 
-        final List<Boolean> written =
-                hosts.stream()
-                        .map(host -> host.snapshot().handle((offset, failure) -> failure == null))
-                        .toList()
-                        .stream()
-                        .map(CompletableFuture::join)
-                        .toList();
+        assertEquals(State.READY, changed.status().state());
+        assertTrue(changed.status().reason().contains("differ from those of earlier hosts"));
+        assertTrue(changed.metrics().stream()
+                .anyMatch(metric -> metric.name().equals("machine.diverged") && metric.value() == 1));
+        changed.snapshot().join();
+        await("the end of the report", () -> !changed.status().resultsDiffer());
+    }
 
-        assertNotEquals(written.get(0), written.get(1));
-        awaitState(hosts.get(written.indexOf(false)), State.DIVERGED);
-        await("the other host to lead", hosts.get(written.indexOf(true))::isLeader);
-        assertEquals(written.get(0) ? 2 : 4, sumOfNewHost());
+    @Test
+    @Tag("slow")
+    void shouldLeaveSnapshotsAndLeadershipToTheMajority() {
+        final var odd = start(new Doubling());
+        await("a leader", odd::isLeader);
+        final var others = List.of(start(new Counter()), start(new Counter()));
+        others.forEach(host -> host.snapshot().join());
+
+        odd.submit(1L).join();
+        odd.snapshot().join();
+
+        assertEquals(1, sumOfNewHost());
+        assertTrue(odd.status().resultsDiffer());
+        assertEquals(State.READY, odd.status().state());
+        assertEquals(0, odd.status().snapshots().failures());
+        await("another leader", () -> others.stream().anyMatch(Replicated::isLeader));
+        others.forEach(host -> assertFalse(host.status().resultsDiffer()));
     }
 
     @Test
@@ -86,7 +101,7 @@ class ChangedLogicTest extends OneBroker {
         try (var unchecked = start(new Doubling(), builder().checkResults(false))) {
             unchecked.snapshot().join();
         }
-        final var checked = start(new Doubling());
+        final var checked = start(new Doubling(), builder().strictResults(true));
         assertEquals(12, checked.submit(1L).join());
         checked.snapshot().join();
     }

@@ -16,6 +16,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.sim.MachineRules.Increment;
 import io.tidemark.sim.MachineSnapshots.Defect;
 import io.tidemark.statemachine.RequestId;
+import io.tidemark.statemachine.core.Agreement;
 import io.tidemark.statemachine.core.Election;
 import io.tidemark.statemachine.core.Hold;
 import io.tidemark.statemachine.core.HostClock;
@@ -90,6 +91,8 @@ final class MachineHost extends SimProcess implements Replica.Events {
     private long term = Records.NO_TERM;
     private long lastTerm = Records.NO_TERM;
     private long nextSnapshotRequestNs;
+    private long requested;
+    private boolean isOwnRequest;
     private long blockedUntilNs;
     private long seenTimeMs;
     private long seenTimeNs;
@@ -150,8 +153,12 @@ final class MachineHost extends SimProcess implements Replica.Events {
         return replica.version();
     }
 
+    boolean hasSnapshot() {
+        return replica.snapshots().lastOffset() >= 0;
+    }
+
     boolean hasDiverged() {
-        return replica.results().divergedBelow() >= 0;
+        return replica.agreement().verdict() != Agreement.Verdict.AGREES;
     }
 
     /** Stops only the application, like a long command. */
@@ -195,7 +202,8 @@ final class MachineHost extends SimProcess implements Replica.Events {
 
     void requestSnapshot() {
         nextSnapshotRequestNs = world.scheduler().nowNs() + Scenario.SECOND_NS;
-        append(Records.snapshotRequest(id, workload.nextId()));
+        requested = workload.nextId();
+        append(Records.snapshotRequest(id, requested));
     }
 
     CompletableFuture<Long> barrier(TopicPartition partition) {
@@ -234,7 +242,7 @@ final class MachineHost extends SimProcess implements Replica.Events {
         if (world.scheduler().nowNs() >= blockedUntilNs) {
             runOrStop(this::advance);
         }
-        runOrStop(() -> snapshots.write(replica.results()));
+        runOrStop(() -> snapshots.write(replica.agreement()));
         append(hold.poll(nowNs()));
         lead();
     }
@@ -292,14 +300,27 @@ final class MachineHost extends SimProcess implements Replica.Events {
         reads.replaceAll(
                 read -> read.barrier.isCompletedExceptionally() ? new Read(barrier(COMMANDS), read.result) : read);
         if (isReady() && !isLoading) {
-            append(replica.results().poll(nowNs(), snapshots.isComparing()));
+            append(replica.agreement().poll(nowNs(), isRequested() && !hold.postponesSnapshots(nowNs())));
             requestSnapshotIfDue();
+        }
+    }
+
+    private boolean isRequested() {
+        return replica.snapshots().incompleteRequest() >= 0;
+    }
+
+    /** Asks a host with better results for the snapshot that this one has requested. */
+    void passOnSnapshot(long betterHost) {
+        hold.onWriting(false, nowNs());
+        workload.reached("snapshot left to a better host");
+        if (isOwnRequest) {
+            append(Records.snapshotRequest(betterHost, workload.nextId()));
         }
     }
 
     private void requestSnapshotIfDue() {
         boolean isDue = replica.snapshots().isDue(workload.snapshotEvery, Long.MAX_VALUE);
-        boolean isPostponed = hasDiverged()
+        boolean isPostponed = (replica.agreement().betterHost() != 0 && isRequested())
                 || snapshots.isWriting()
                 || hold.postponesSnapshots(nowNs())
                 || world.scheduler().nowNs() < nextSnapshotRequestNs;
@@ -350,7 +371,7 @@ final class MachineHost extends SimProcess implements Replica.Events {
         if (counter.deviates) {
             return;
         }
-        if (hasDiverged()) {
+        if (hasDiverged() && isReady()) {
             workload.report(new SimViolation("S-08", name + " has the right results, but reports a divergence"));
         }
         long hash = counter.hash() * 31 + Arrays.hashCode(replica.state());
@@ -428,6 +449,8 @@ final class MachineHost extends SimProcess implements Replica.Events {
             onSnapshotEnded(false);
             return;
         }
+        isOwnRequest = snapshot == requested;
+        replica.agreement().beginComparison(nowNs());
         Defect defect = workload.nextDefect();
         // Without an earlier snapshot, a host would stop.
         counter.breaksSnapshot =

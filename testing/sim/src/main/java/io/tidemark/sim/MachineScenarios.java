@@ -116,6 +116,40 @@ final class MachineScenarios {
         assertTrue(deviant.hasDiverged());
     }
 
+    void shouldMarkOnlyTheOddHostAlthoughItVotesFirst(Scenario scenario) {
+        MachineWorkload counter = start(scenario);
+        scenario.runFor(SECOND_NS);
+        for (int i = 0; i < 3; i++) {
+            MachineHost deviant = counter.host(i);
+            deviant.counter.deviates = true;
+            deviant.submit(counter.rules.start(Records.NO_TERM), null);
+            scenario.runFor(3 * SECOND_NS);
+            Scenario.demand("S-08", deviant.hasDiverged(), "the odd host reports its results");
+            MachineHost rolledBack = counter.replace(deviant);
+            counter.await("the new host", rolledBack::isIdle);
+            scenario.runFor(10 * SECOND_NS);
+        }
+        counter.finish();
+    }
+
+    void shouldLetTheOddHostWriteIfNoOtherCan(Scenario scenario) {
+        MachineWorkload counter = new MachineWorkload(scenario.cluster, 1);
+        counter.awaitLeader();
+        scenario.runFor(SECOND_NS);
+        counter.host(0).failsSnapshots = true;
+        counter.host(1).failsSnapshots = true;
+        counter.host(2).counter.deviates = true;
+        counter.host(0).submit(counter.rules.start(Records.NO_TERM), null);
+        scenario.runFor(15 * SECOND_NS);
+        Scenario.demand("S-08", !counter.host(0).hasSnapshot(), "the odd host waits for the others");
+        scenario.runFor(45 * SECOND_NS);
+        Scenario.demand("S-10", counter.host(0).hasSnapshot(), "the odd host writes a snapshot");
+        // A new host would now restore the odd state.
+        for (int i = 0; i < 3; i++) {
+            counter.kill(counter.host(i));
+        }
+    }
+
     void shouldKeepTheVersionOfARollingUpgrade(Scenario scenario) {
         MachineWorkload counter = start(scenario);
         counter.deployedVersion = 1;

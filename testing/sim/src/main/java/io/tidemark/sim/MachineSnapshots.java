@@ -8,8 +8,8 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.statemachine.core.Agreement;
 import io.tidemark.statemachine.core.Replica;
-import io.tidemark.statemachine.core.Results;
 import io.tidemark.statemachine.core.SnapshotScan;
 import io.tidemark.statemachine.core.SnapshotTask;
 import io.tidemark.statemachine.core.StoredSnapshot;
@@ -110,7 +110,7 @@ final class MachineSnapshots {
     }
 
     /** Returns whether a snapshot waits for the comparison of its results. */
-    boolean isComparing() {
+    private boolean isComparing() {
         return writing != null && !isCompared;
     }
 
@@ -151,16 +151,17 @@ final class MachineSnapshots {
     }
 
     /** Sends one record, or reads the snapshot back once every send has an outcome. */
-    void write(Results results) {
+    void write(Agreement agreement) {
         SnapshotTask task = writing;
         if (task == null) {
             return;
         }
         if (!isCompared) {
-            if (results.divergedBelow() >= 0) {
-                end(false);
-            }
-            isCompared = results.isComparedBelow(task.offset());
+            isCompared = agreement.isCompared(host.nowNs());
+        } else if (agreement.betterHost() != 0) {
+            unsent.clear();
+            writing = null;
+            host.passOnSnapshot(agreement.betterHost());
         } else if (host.nowNs() - notBeforeNs < 0) {
             if (!isHung) {
                 host.onSnapshotProgress();

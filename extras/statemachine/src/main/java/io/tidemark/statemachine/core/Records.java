@@ -12,7 +12,6 @@ public final class Records {
     static final int MAGIC = 0x544D534D;
     static final int VERSION = 2;
     static final int HEADER_BYTES = 6;
-    static final int RESULTS_BYTES = 5 * Long.BYTES;
 
     private Records() {}
 
@@ -85,19 +84,6 @@ public final class Records {
     /** Encodes a change of the application's version. The host and sequence only say who waits for it. */
     public static byte[] upgrade(long host, long sequence, int version) {
         return of(Type.UPGRADE, host, sequence, version);
-    }
-
-    /** Encodes a digest of {@link Results} as a hold of no host with more fields, which an earlier release ignores. */
-    @SuppressWarnings("ByteBufferBackingArray") // The buffer is allocated whole.
-    static byte[] results(long host, long start, long from, long end, int digest) {
-        return start(Type.HOLD, RESULTS_BYTES)
-                .position(HEADER_BYTES + Type.HOLD.fields * Long.BYTES)
-                .putLong(host)
-                .putLong(start)
-                .putLong(from)
-                .putLong(end)
-                .putLong(digest)
-                .array();
     }
 
     /** Encodes the end of a term, which its host sends once its duties have stopped. */

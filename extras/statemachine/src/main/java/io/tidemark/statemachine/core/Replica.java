@@ -27,7 +27,8 @@ public final class Replica {
     private final Events events;
     private final Limits limits;
     private final Sessions sessions;
-    private final Results results;
+    private final Results results = new Results();
+    private final Agreement agreement;
     private final SnapshotHistory snapshots = new SnapshotHistory();
     private Requests requests;
     private Lease lease = Lease.NONE;
@@ -73,7 +74,7 @@ public final class Replica {
         this.sessions = new Sessions(limits);
         this.limits = limits;
         this.requests = new Requests(limits);
-        this.results = new Results(host);
+        this.agreement = new Agreement(host, results);
     }
 
     /** Returns the offset of the record that {@link #apply} needs next. */
@@ -114,8 +115,8 @@ public final class Replica {
         return snapshots;
     }
 
-    public Results results() {
-        return results;
+    public Agreement agreement() {
+        return agreement;
     }
 
     /**
@@ -164,7 +165,7 @@ public final class Replica {
             case CLAIM -> onClaim(offset, fields);
             case RENEWAL, RESIGNATION, DEPARTURE -> onLeaseChange(offset, type, fields);
             case SNAPSHOT_REQUEST -> onSnapshotRequest(offset, fields.getLong(), fields.getLong());
-            case SNAPSHOT_DONE -> snapshots.onDone(fields.getLong(), fields.getLong(), fields.getLong(), timestampMs);
+            case SNAPSHOT_DONE -> onSnapshotDone(fields.getLong(), fields.getLong(), fields.getLong(), timestampMs);
             case HOLD -> onHold(offset, fields);
             case UPGRADE -> onUpgrade(fields.getLong(), fields.getLong(), fields.getLong());
             case CHUNK, MANIFEST, VERSIONED_MANIFEST -> events.onSkipped(offset);
@@ -187,10 +188,23 @@ public final class Replica {
     }
 
     private void onHold(long offset, ByteBuffer fields) {
-        events.onHold(fields.getLong(), fields.getLong(), fields.getLong() != 0);
-        if (fields.remaining() >= Records.RESULTS_BYTES) {
-            results.onRecord(offset, fields);
+        final long sender = fields.getLong();
+        final long second = fields.getLong();
+        final boolean postpones = fields.getLong() != 0;
+        final Vote vote = Vote.decode(sender, second, fields);
+        if (vote == null) {
+            agreement.onHeard(sender);
+            events.onHold(sender, second, postpones);
+        } else {
+            agreement.onVote(offset, vote);
         }
+    }
+
+    private void onSnapshotDone(long offset, long firstChunk, long size, long timestampMs) {
+        if (offset == snapshots.incompleteRequest()) {
+            agreement.onSnapshotDone(offset);
+        }
+        snapshots.onDone(offset, firstChunk, size, timestampMs);
     }
 
     private void onUpgrade(long submitter, long sequence, long target) {
@@ -287,13 +301,14 @@ public final class Replica {
             lease = type == Records.Type.RENEWAL
                     ? new Lease(lease.term(), lease.host(), offset, lease.timeoutNs(), fields.getLong())
                     : new Lease(lease.term(), 0, offset, 0, 0);
+            agreement.onHeard(lease.host());
             events.onLease(lease);
         }
     }
 
     private void onSnapshotRequest(long offset, long writer, long id) {
         snapshots.onRequest(offset);
-        results.onSnapshotRequest(offset);
+        agreement.onSnapshotRequest(offset);
         if (writer == host) {
             events.onSnapshotRequest(id, () -> capture(id, offset));
         }
@@ -362,7 +377,7 @@ public final class Replica {
         out.writeInt(version);
         writeState(out);
         snapshots.writeProgress(out);
-        results.write(out, nextOffset);
+        agreement.write(out, nextOffset);
     }
 
     /** The next record to apply is the last one before the checkpoint, which is only compared. */
@@ -372,7 +387,7 @@ public final class Replica {
         setVersion(in.readInt());
         readState(in, nextOffset);
         snapshots.readProgress(in);
-        results.read(in, nextOffset + 1);
+        agreement.read(in, nextOffset + 1);
         events.onLease(lease);
     }
 
@@ -391,7 +406,7 @@ public final class Replica {
         resumed = null;
         setVersion(snapshot.version());
         readState(new DataInputStream(chunks), snapshot.offset());
-        results.onRestored(snapshot.offset());
+        agreement.onRestored(snapshot.offset());
         final long reads = chunks.reads();
         machine.restore(chunks);
         isStateless = chunks.reads() == reads;

@@ -72,7 +72,7 @@ public final class SnapshotHistory {
     }
 
     /** Returns the offset of the last request if no snapshot has answered it, or else -1. */
-    long incompleteRequest() {
+    public long incompleteRequest() {
         return requested;
     }
 

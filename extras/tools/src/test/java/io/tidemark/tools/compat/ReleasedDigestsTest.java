@@ -1,6 +1,7 @@
 package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.coordination.Await;
@@ -40,7 +41,7 @@ class ReleasedDigestsTest {
     void shouldDivergeWithOtherResults() {
         try (Broker broker = SampleBroker.start(directory);
                 Replicated<String, String> host = new SampleAccount(directory.resolve("new.db"), "$").start(broker)) {
-            Await.until(() -> "a divergence: " + host.status(), () -> state(host) == MachineStatus.State.DIVERGED);
+            Await.until(() -> "a divergence: " + host.status(), () -> host.status().resultsDiffer());
         }
     }
 
@@ -50,8 +51,8 @@ class ReleasedDigestsTest {
             assertEquals(SampleAccount.BALANCE, Await.value(host.read(account::balance)));
             assertEquals(replayed, Await.value(host.read(account::applied)));
             assertEquals((SampleAccount.BALANCE + 2 * 8) + " \u20ac", Await.value(host.submit("8")));
+            assertFalse(host.status().resultsDiffer());
 
-            // A snapshot completes only after the host has compared all earlier results.
             Await.value(host.snapshot());
             Await.until(() -> "a ready host: " + host.status(), () -> state(host) == MachineStatus.State.READY);
             assertEquals(1, host.status().version());
