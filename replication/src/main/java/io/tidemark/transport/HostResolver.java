@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
  * in flight, on a thread of its own, so a slow name delays no other. Caching is left to the JVM.
  */
 final class HostResolver {
-    /** A blocking name lookup. */
+    /** A blocking lookup of all addresses of a name. */
     @FunctionalInterface
     interface Lookup {
-        InetAddress byName(String host) throws UnknownHostException;
+        InetAddress[] byName(String host) throws UnknownHostException;
     }
 
     private final String threadName;
     private final Lookup lookup;
     private final Executor owner;
-    private final Map<String, List<Promise<InetAddress>>> inFlight = new HashMap<>();
+    private final Map<String, List<Promise<List<InetAddress>>>> inFlight = new HashMap<>();
 
     HostResolver(String threadName, Lookup lookup, Executor owner) {
         this.threadName = threadName;
@@ -35,14 +35,14 @@ final class HostResolver {
         this.owner = owner;
     }
 
+    /** Returns null if the host needs a lookup. */
+    static @Nullable InetAddress literal(String host) {
+        return host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
+    }
+
     /** Completes the promise on the owner's thread, unless it is cancelled first. */
-    void resolve(String host, Promise<InetAddress> result) {
-        final InetAddress literal = host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
-        if (literal != null) {
-            owner.execute(() -> result.trySuccess(literal));
-            return;
-        }
-        final List<Promise<InetAddress>> waiting = inFlight.computeIfAbsent(host, key -> new ArrayList<>());
+    void resolve(String host, Promise<List<InetAddress>> result) {
+        final List<Promise<List<InetAddress>>> waiting = inFlight.computeIfAbsent(host, key -> new ArrayList<>());
         if (waiting.isEmpty()) {
             start(host);
         }
@@ -63,7 +63,7 @@ final class HostResolver {
     private final class Attempt {
         private final Runner runner = new Runner(threadName);
         private final String host;
-        private @Nullable InetAddress address;
+        private @Nullable List<InetAddress> addresses;
 
         Attempt(String host) {
             this.host = host;
@@ -72,14 +72,14 @@ final class HostResolver {
         void lookUp() {
             try {
                 runner.step();
-                address = lookup.byName(host);
+                addresses = List.of(lookup.byName(host));
             } catch (UnknownHostException e) {
                 runner.fail(e);
             }
         }
 
         void deliver() {
-            final InetAddress found = address;
+            final List<InetAddress> found = addresses;
             if (found == null) {
                 fail(host, Objects.requireNonNull(runner.failure()));
             } else {
@@ -92,8 +92,8 @@ final class HostResolver {
         owner.execute(() -> takeWaiting(host).forEach(result -> result.tryFailure(cause)));
     }
 
-    private List<Promise<InetAddress>> takeWaiting(String host) {
-        final List<Promise<InetAddress>> waiting = inFlight.remove(host);
+    private List<Promise<List<InetAddress>>> takeWaiting(String host) {
+        final List<Promise<List<InetAddress>>> waiting = inFlight.remove(host);
         return waiting == null ? List.of() : waiting;
     }
 }

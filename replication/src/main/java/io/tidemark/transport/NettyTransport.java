@@ -27,11 +27,12 @@ import io.tidemark.wire.FrameDescriptor;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -51,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NettyTransport implements Transport {
     private static final int BACKLOG = 1024;
+    private static final int ADDRESS_ORDERS_MAX = 1024;
     private static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Running a task is enough to wake the loop. */
@@ -78,6 +80,11 @@ public final class NettyTransport implements Transport {
     private final AtomicBoolean wakeRequested = new AtomicBoolean();
     private final List<ListeningSocket> listeners = new ArrayList<>();
     private final Set<NettyConnection> connections = new HashSet<>();
+    private final Set<NamedConnection> searches = new HashSet<>();
+
+    /** By name and port, least recently used first. */
+    private final Map<String, AddressOrder> addressOrders = new LinkedHashMap<>(16, 0.75f, true);
+
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
     private long nextConnectionId = 1;
     private long checkAtNs;
@@ -88,7 +95,7 @@ public final class NettyTransport implements Transport {
 
     /** Opens a transport for the calling thread, without limits on accepted connections. */
     public NettyTransport(String name, int frameLengthMax) {
-        this(name, frameLengthMax, null, InetAddress::getByName);
+        this(name, frameLengthMax, null, InetAddress::getAllByName);
     }
 
     NettyTransport(String name, int frameLengthMax, @Nullable InboundLimits limits, HostResolver.Lookup lookup) {
@@ -142,8 +149,8 @@ public final class NettyTransport implements Transport {
 
     /** Returns a factory whose transports share these limits. Their handlers must call {@link Connection#admit}. */
     public static TransportFactory factory(@Nullable InboundLimits limits, TlsEngines tls) {
-        return name ->
-                new NettyTransport(name, FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT, limits, InetAddress::getByName, tls);
+        return name -> new NettyTransport(
+                name, FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT, limits, InetAddress::getAllByName, tls);
     }
 
     @Override
@@ -221,6 +228,7 @@ public final class NettyTransport implements Transport {
         try {
             listeners.forEach(ListeningSocket::recover);
             connections.forEach(NettyConnection::finishClose);
+            List.copyOf(searches).forEach(NamedConnection::recover);
             if (guards != null) {
                 guards.check(CHECK_INTERVAL_NS);
             }
@@ -357,75 +365,86 @@ public final class NettyTransport implements Transport {
     @Override
     public Connection connect(String host, int port, long timeoutNs, ConnectionHandler handler) {
         checkOpen();
-        final String peer = host + ":" + port;
-        final long startNs = loop.ticker().nanoTime();
+        final ConnectRequest request = new ConnectRequest(host, port, nanoTime(), timeoutNs);
+        final InetAddress literal = HostResolver.literal(host);
+        if (literal != null) {
+            return connect(request, literal, handler);
+        }
+        final AddressOrder order = addressOrders.computeIfAbsent(request.peer(), peer -> new AddressOrder());
+        if (addressOrders.size() > ADDRESS_ORDERS_MAX) {
+            addressOrders.remove(addressOrders.keySet().iterator().next());
+        }
+        final Promise<List<InetAddress>> lookup = loop.newPromise();
+        final NamedConnection connection =
+                new NamedConnection(this, nextConnectionId++, request, handler, order, lookup);
+        lookup.addListener(done -> connection.advance());
+        resolver.resolve(host, lookup);
+        searches.add(connection);
+        connection.advance();
+        return connection;
+    }
+
+    /** Connects to one address. TLS verifies the host of the request, not the address. */
+    Connection connect(ConnectRequest request, InetAddress address, ConnectionHandler handler) {
+        final long startNs = nanoTime();
         final Channel channel;
         try {
             channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
         } catch (ChannelException e) {
             // Typically out of file descriptors. The caller retries, as after any failed attempt.
-            final Connection failed = new FailedConnection(nextConnectionId++, peer);
-            defer(() -> handler.onClosed(failed, connectFailure(peer, startNs, e)));
+            final Connection failed = new FailedConnection(nextConnectionId++, request.peer());
+            defer(() -> handler.onClosed(failed, request.failed(e)));
             return failed;
         }
-        final NettyConnection connection = register(channel, configure(channel), peer);
+        final NettyConnection connection = register(channel, configure(channel), request.peer());
         connection.handler(handler);
         if (tls.connectsWithTls()) {
             connection.whenConnected(() -> connection.startTls(
-                    tls.newClientEngine(host, port),
-                    Math.max(
-                            1,
-                            TimeUnit.NANOSECONDS.toMillis(
-                                    timeoutNs - (loop.ticker().nanoTime() - startNs)))));
+                    tls.newClientEngine(request.host(), request.port()), request.leftMs(nanoTime())));
         }
         channel.pipeline().addLast(connection.events());
         channel.unsafe().register(loop, new DefaultChannelPromise(channel, loop));
-        resolveAndConnect(channel, host, port, timeoutNs).addListener(done -> {
+        final ChannelPromise connected = channel.newPromise();
+        // The request's timeout replaces Netty's.
+        channel.config().setConnectTimeoutMillis(0);
+        final Future<?> timeout = schedule(
+                () -> connected.tryFailure(request.timedOut("")),
+                TimeUnit.MILLISECONDS.toNanos(request.leftMs(startNs)));
+        connected.addListener(done -> {
+            timeout.cancel(false);
             if (!done.isSuccess()) {
-                connection.closeFor(connectFailure(peer, startNs, done.cause()));
+                connection.closeFor(connectFailure(request, startNs, done.cause()));
+            }
+        });
+        // A connect can complete at once, and the handler must not be called before the caller has the connection.
+        execute(() -> {
+            if (!connected.isDone()) {
+                final ChannelFuture unused = channel.connect(new InetSocketAddress(address, request.port()), connected);
             }
         });
         return connection;
     }
 
-    private ChannelFuture resolveAndConnect(Channel channel, String host, int port, long timeoutNs) {
-        final ChannelPromise connected = channel.newPromise();
-        final Promise<InetAddress> resolved = loop.newPromise();
-        final long timeoutMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(timeoutNs));
-        // One timeout covers both steps, in place of Netty's.
-        channel.config().setConnectTimeoutMillis(0);
-        final Future<?> timeout = loop.schedule(
-                () -> connected.tryFailure(new TransportException(
-                        "cannot connect: address=" + host + ":" + port + ", timeoutMs=" + timeoutMs
-                                + (resolved.isDone() ? "" : ", cause=name lookup timed out"),
-                        null)),
-                timeoutMs,
-                TimeUnit.MILLISECONDS);
-        connected.addListener(done -> {
-            timeout.cancel(false);
-            resolved.cancel(false);
-        });
-        resolved.addListener(done -> {
-            if (done.isSuccess()) {
-                final ChannelFuture unused = channel.connect(new InetSocketAddress(resolved.getNow(), port), connected);
-            } else {
-                connected.tryFailure(done.cause());
-            }
-        });
-        resolver.resolve(host, resolved);
-        return connected;
-    }
-
-    private Throwable connectFailure(String peer, long startNs, Throwable cause) {
+    private Throwable connectFailure(ConnectRequest request, long startNs, Throwable cause) {
         if (cause instanceof TransportException) {
             return cause;
         }
-        final String text = cause instanceof UnknownHostException ? "unknown host" : String.valueOf(cause.getMessage());
         // Match only definite refusals, because they count as evidence that the process has exited.
-        if (SocketErrors.isRefusal(cause, epoll, loop.ticker().nanoTime() - startNs)) {
-            return new ConnectionRefusedException("connection refused: address=" + peer, cause);
-        }
-        return new TransportException("cannot connect: address=" + peer + ", cause=" + text, cause);
+        return SocketErrors.isRefusal(cause, epoll, nanoTime() - startNs)
+                ? new ConnectionRefusedException("connection refused: address=" + request.peer(), cause)
+                : request.failed(cause);
+    }
+
+    void onSearchEnded(NamedConnection connection) {
+        searches.remove(connection);
+    }
+
+    long nanoTime() {
+        return loop.ticker().nanoTime();
+    }
+
+    Future<?> schedule(Runnable task, long delayNs) {
+        return loop.schedule(task, delayNs, TimeUnit.NANOSECONDS);
     }
 
     private ReceiveAllocator configure(Channel channel) {
@@ -565,6 +584,7 @@ public final class NettyTransport implements Transport {
 
     private void release() {
         listeners.forEach(ListeningSocket::close);
+        List.copyOf(searches).forEach(NamedConnection::close);
         List.copyOf(connections).forEach(NettyConnection::close);
         connections.forEach(NettyConnection::finishClose);
         try {

@@ -41,7 +41,8 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Starts connecting, which ends in {@link ConnectionHandler#onOpen} or {@link ConnectionHandler#onClosed}. A host
-     * name is resolved on another thread, within the timeout.
+     * name is resolved on another thread, within the timeout. If it has several addresses, the connection uses the
+     * first one that replies. Several of them may get the first frame, which must therefore be a handshake.
      *
      * @param timeoutNs the connect timeout, which must be positive
      * @return the connection, which can be closed but cannot send until it is open

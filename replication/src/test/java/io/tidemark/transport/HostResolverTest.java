@@ -20,7 +20,8 @@ class HostResolverTest {
 
     private final CompletableFuture<InetAddress> slowLookup = new CompletableFuture<>();
     private final AtomicInteger slowLookups = new AtomicInteger();
-    private final NettyTransport transport = new NettyTransport("test", 1024, null, this::lookUp);
+    private final NettyTransport transport =
+            new NettyTransport("test", 1024, null, host -> new InetAddress[] {lookUp(host)});
     private final int port = transport
             .listen("127.0.0.1", 0, connection -> new RecordingHandler())
             .getPort();

@@ -48,7 +48,7 @@ class InboundLimitsTest {
             new ReplyMemory(1024 * MIB),
             new InboundLimits.Timeouts(HOUR_NS, HOUR_NS, HOUR_NS),
             (problem, details) -> problems.add(problem));
-    private final NettyTransport transport = new NettyTransport("test", 16 * MIB, limits, InetAddress::getByName);
+    private final NettyTransport transport = new NettyTransport("test", 16 * MIB, limits, InetAddress::getAllByName);
     private final int port =
             transport.listen("127.0.0.1", 0, connection -> new Served()).getPort();
 

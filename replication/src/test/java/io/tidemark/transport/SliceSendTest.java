@@ -39,7 +39,7 @@ class SliceSendTest {
     private Path dir = Path.of(".");
 
     private final NettyTransport transport =
-            new NettyTransport("test", FRAME_LENGTH_MAX, null, InetAddress::getByName, tls());
+            new NettyTransport("test", FRAME_LENGTH_MAX, null, InetAddress::getAllByName, tls());
     private final RecordingHandler client = new RecordingHandler();
     private final RecordingHandler server = new RecordingHandler();
     private final MessageWriter writer = new MessageWriter();
