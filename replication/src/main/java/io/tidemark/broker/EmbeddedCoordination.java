@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
 final class EmbeddedCoordination {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
     private static final long RETIREMENT_INTERVAL_MS = 250;
+    private static final int ROUNDS_PER_START = 40;
 
     private final BrokerConfig config;
     private final Function<String, CoordinationSecurity> security;
@@ -47,6 +48,7 @@ final class EmbeddedCoordination {
     private volatile String startUri;
     private @Nullable MoveMembersFile file;
     private @Nullable Thread retirement;
+    private long roundsWithoutMember;
 
     /** Counts the stores that moves have opened, so that a decision about an earlier move can be discarded. */
     private long opened;
@@ -295,7 +297,7 @@ final class EmbeddedCoordination {
             boolean isDone = true;
             for (String other : file().members()) {
                 if (other.equals(inUse)) {
-                    tryServe(inUse).ifPresent(problem -> warn("runs without its member", problem));
+                    isDone &= runsMember(inUse);
                 } else if (file().hasUsed(other) && rules.isStillNeeded(running.get(other))) {
                     isDone = false;
                 } else {
@@ -305,6 +307,14 @@ final class EmbeddedCoordination {
             retirement = isDone ? null : retirement;
             return isDone;
         }
+    }
+
+    /** Starts a member that stopped or could not start during the move. The cause, such as a taken port, may pass. */
+    private boolean runsMember(String uri) {
+        if (!running.containsKey(uri) && roundsWithoutMember++ % ROUNDS_PER_START == 0) {
+            tryServe(uri).ifPresent(problem -> warn("runs without its member, and keeps trying to start it", problem));
+        }
+        return running.containsKey(uri);
     }
 
     private void stop(String uri) throws IOException {

@@ -151,6 +151,23 @@ class EmbeddedMoveTest {
 
     @Test
     @EnabledIfSystemProperty(named = LONG, matches = "true")
+    void shouldStartAMemberOfTheTargetWhenItsPortIsFree() throws IOException {
+        startCluster(first, 3);
+        assertThrows(UnsupportedOperationException.class, () -> crashAt("committed:", first, second));
+        stopBrokers();
+
+        try (ServerSocket taken = new ServerSocket(secondPorts.get(2) + 1, 1, InetAddress.getLoopbackAddress())) {
+            start(first, 1, 2, 3);
+            // The brokers stop the source only after their first attempt to start a missing member.
+            awaitStopped(firstPorts);
+            assertEquals(second, brokers.get(3).coordination(), () -> "taken=" + taken);
+        }
+
+        awaitHealthy();
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = LONG, matches = "true")
     void shouldKeepTheSourceForABrokerThatMissedTheMove() {
         startCluster(first, 3);
         String withoutThird = second + "?ids=1,2,4";
