@@ -1,6 +1,5 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,11 +13,15 @@ final class Contacts {
     private static final int ADDRESSES_MAX = 32;
     private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(3);
 
-    private final LongSupplier nanoClock = SystemSeam.nanoClock();
+    private final LongSupplier nanoClock;
     private final Map<String, Contact> byAddress = new LinkedHashMap<>();
 
     /** A member of release 99287f3b has no greeting. */
     private record Contact(@Nullable Greeting greeting, long atNs) {}
+
+    Contacts(LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+    }
 
     /** Returns the previous greeting from that address, or null. */
     @Nullable

@@ -28,13 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one member on a thread that starts it, reports its quorum, purges its files, pauses it while its disk is full,
- * and stops it. That thread writes all mutable fields.
+ * Runs one member on a thread that starts it, reports its quorum, purges its files, pauses it while it lacks disk
+ * space, memory or a port, and stops it. That thread writes all mutable fields.
  */
 final class EmbeddedServer implements CoordinationServer {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedServer.class);
     private static final long CHECK_INTERVAL_MS = 50;
-    private static final long SPACE_INTERVAL_MS = 1000;
+    private static final long RETRY_MS_MIN = 1_000;
+    private static final long RETRY_MS_MAX = 30_000;
     private static final long SLOW_FSYNC_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long FIRST_WARNING_NS = TimeUnit.SECONDS.toNanos(5);
@@ -61,9 +62,11 @@ final class EmbeddedServer implements CoordinationServer {
     private volatile List<EnsembleMember> states = List.of();
     private volatile boolean hasSessions;
     private volatile String clusterId = "";
+    private @Nullable MemberPeer unclosed;
+    private long retryMs = RETRY_MS_MIN;
     private long lastQuorumNs;
     private long nextWarningNs;
-    private long nextDiskWarningNs = nanoClock.getAsLong();
+    private long nextStopWarningNs = nanoClock.getAsLong();
     private long nextSlowWarningNs = nanoClock.getAsLong();
 
     private EmbeddedServer(MemberList members, Member own, Config config) {
@@ -143,12 +146,16 @@ final class EmbeddedServer implements CoordinationServer {
 
     private void run() {
         try (IdentityFile file = IdentityFile.lock(path)) {
-            Membership membership = new Membership(members, config, file, tls);
+            Membership membership =
+                    new Membership(members, config, file, nanoClock, LoggerFactory.getLogger(Membership.class));
             boolean runs = !membership.identity().isRemoved();
             while (runs) {
-                runPeer(membership);
+                runPeer(membership, file);
                 runs = !membership.identity().isRemoved()
-                        && (failure.get() == null ? awaitRelease(membership) : awaitSpace());
+                        && (failure.get() == null ? awaitRelease(membership) : awaitRemedy());
+            }
+            if (unclosed != null) {
+                var unused = closePeer();
             }
             if (membership.identity().isRemoved()) {
                 leave(membership);
@@ -198,10 +205,10 @@ final class EmbeddedServer implements CoordinationServer {
     }
 
     /** Runs the member from its files until it fails, is closed, or needs another peer. */
-    private void runPeer(Membership membership) {
+    private void runPeer(Membership membership, IdentityFile file) {
         MemberPeer peer = null;
-        threads.beforeStart();
         try {
+            threads.beforeStart();
             LibraryClasses.initialize(X509Util.class);
             LibraryClasses.initialize(NIOServerCnxnFactory.class);
             MemberThreads.interceptExits();
@@ -209,7 +216,8 @@ final class EmbeddedServer implements CoordinationServer {
             MemberDirectory directory =
                     new MemberDirectory(path, membership.roster().all().size());
             directory.files().onFailure(this::fail);
-            membership.load(directory.files());
+            file.writeThrough(directory.files());
+            membership.load();
             peer = new MemberPeer(membership, addresses, config, tls, threads::report);
             peer.open(directory);
             started.complete(null);
@@ -219,20 +227,35 @@ final class EmbeddedServer implements CoordinationServer {
         } catch (Throwable thrown) {
             fail(thrown);
         }
+        unclosed = peer;
+        var unused = closePeer();
+    }
+
+    /** Returns false if there was not enough memory to stop the peer. Another one must not start before that. */
+    private boolean closePeer() {
         threads.beforeStop();
         try {
-            stateWriter.close();
-            states = MemberStates.stopped(states, config.id());
-            if (peer != null) {
-                peer.close();
+            try {
+                stateWriter.close();
+                states = MemberStates.stopped(states, config.id());
+                if (unclosed != null) {
+                    unclosed.close();
+                }
+            } catch (OutOfMemoryError shortage) {
+                throw shortage;
+            } catch (Throwable thrown) {
+                // A log cannot be closed cleanly after a failed write.
+                if (!(failure.get() instanceof MemberFiles.WriteFailure)) {
+                    LOG.warn("the embedded ZooKeeper did not stop cleanly: member={}", own, thrown);
+                }
             }
-        } catch (Throwable thrown) {
-            // A log cannot be closed cleanly after a failed write.
-            if (!(failure.get() instanceof MemberFiles.WriteFailure)) {
-                LOG.warn("the embedded ZooKeeper did not stop cleanly: member={}", own, thrown);
-            }
+            unclosed = null;
+            threads.wake();
+            return true;
+        } catch (OutOfMemoryError shortage) {
+            failure.compareAndSet(null, shortage);
+            return false;
         }
-        threads.wake();
     }
 
     private void checkAddresses(Roster roster) {
@@ -248,27 +271,48 @@ final class EmbeddedServer implements CoordinationServer {
         LOG.warn("the other members may not reach this one: {}", conflict);
     }
 
-    /** Waits for space if a full disk stopped the member. Returns whether it should start again. */
-    private boolean awaitSpace() throws InterruptedException {
+    /** Waits if the cause of the member's failure can pass. Returns whether it should start again. */
+    private boolean awaitRemedy() throws InterruptedException {
         Throwable cause = failure.get();
-        if (cause == null || !started.isDone() || !MemberFailure.isFullDisk(cause, path)) {
+        while (true) {
+            try {
+                return cause != null && started.isDone() && awaitRemedy(cause);
+            } catch (OutOfMemoryError stillShort) {
+                TimeUnit.MILLISECONDS.sleep(RETRY_MS_MIN);
+                if (stopRequest.getCount() == 0) {
+                    return false;
+                }
+            }
+        }
+    }
+
+    private boolean awaitRemedy(Throwable cause) throws InterruptedException {
+        boolean isFull = MemberFailure.isFullDisk(cause, path);
+        if (!isFull && !MemberFailure.isShortage(cause)) {
             return false;
         }
-        waitingFor = "the disk of the embedded ZooKeeper is full, so its member has stopped until there is space:"
-                + " member=" + own + ", directory=" + path + ", cause=" + cause.getMessage();
+        waitingFor = isFull
+                ? "the disk of the embedded ZooKeeper is full, so its member has stopped until there is space: member="
+                        + own + ", directory=" + path + ", cause=" + cause.getMessage()
+                : "the member of the embedded ZooKeeper has stopped, and will try again: member=" + own + ": "
+                        + MemberFailure.explain(cause, path);
         var unused = threads.awaitEnd();
-        failure.set(null);
+        // Loading the data again and again would keep the host short of memory.
+        long pauseMs = isFull ? RETRY_MS_MIN : retryMs;
+        retryMs = Math.min(2 * pauseMs, RETRY_MS_MAX);
         do {
             long nowNs = nanoClock.getAsLong();
-            if (nowNs - nextDiskWarningNs >= 0) {
-                nextDiskWarningNs = nowNs + WARNING_INTERVAL_NS;
+            if (nowNs - nextStopWarningNs >= 0) {
+                nextStopWarningNs = nowNs + WARNING_INTERVAL_NS;
                 LOG.warn("{}", waitingFor);
             }
-            if (stopRequest.await(SPACE_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
+            if (stopRequest.await(pauseMs, TimeUnit.MILLISECONDS)) {
+                failure.set(null);
                 return false;
             }
-        } while (!MemberDirectory.hasSpace(path));
-        LOG.info("the disk of the embedded ZooKeeper has space, so its member starts again: member={}", own);
+        } while (!closePeer() || (isFull && !MemberDirectory.hasSpace(path)));
+        failure.set(null);
+        LOG.info("the member of the embedded ZooKeeper starts again: member={}", own);
         return true;
     }
 
@@ -338,6 +382,7 @@ final class EmbeddedServer implements CoordinationServer {
             LOG.info("the embedded ZooKeeper has a quorum: member={}", own);
         }
         lastQuorumNs = nowNs;
+        retryMs = RETRY_MS_MIN;
         nextWarningNs = nowNs + FIRST_WARNING_NS;
         waitingFor = "the embedded ZooKeeper has a quorum";
         joined.complete(null);

@@ -51,6 +51,7 @@ public final class EmbeddedZkProvider implements CoordinationProvider {
 
     @Override
     public CoordinationMembers members(URI uri, CoordinationConfig config) {
-        return new MemberChanges(MemberList.parse(uri), config);
+        MemberList members = MemberList.parse(uri);
+        return new MemberChanges(members, config, new RemoteEnsemble(members, config));
     }
 }

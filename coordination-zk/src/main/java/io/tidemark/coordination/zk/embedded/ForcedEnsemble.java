@@ -2,7 +2,6 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
-import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.Greeting.Position;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
@@ -28,21 +27,13 @@ final class ForcedEnsemble {
             MemberFiles files = new MemberFiles(path);
             try {
                 MemberRecovery.repair(files);
-                Position position = new Position(file.epoch(), files.getLastLoggedZxid());
-                for (Member member : old.roster().all()) {
-                    requireNoBetter(member.equals(old.own()) ? null : ask(member, config), old, position);
-                }
-                Identity alone = new Identity(
-                        old.own(),
-                        new Roster(old.roster().version() + 1, List.of(old.own()), ""),
-                        SystemSeam.randomIds().get().toString(),
-                        old.ensemble().isEmpty() ? "unknown" : old.ensemble(),
-                        old.cluster(),
-                        "",
-                        ZxidUtils.makeZxid(position.epoch(), 0),
-                        Copy.NO,
-                        Map.of());
-                files.replace(() -> file.replace(alone));
+                TlsCache tls = config.security().tls().map(TlsCache::new).orElse(null);
+                file.writeThrough(files);
+                file.write(identity(
+                        old,
+                        new Position(file.epoch(), files.getLastLoggedZxid()),
+                        file.newId(),
+                        member -> GreetingWire.ask(member, tls)));
             } finally {
                 files.close();
             }
@@ -52,10 +43,30 @@ final class ForcedEnsemble {
         }
     }
 
-    private static @Nullable Greeting ask(Member member, CoordinationServer.Config config) {
+    /**
+     * Returns the identity of the new ensemble's member.
+     *
+     * @throws CoordinationException if another member of the old ensemble has a quorum or more recent data
+     */
+    static Identity identity(Identity old, Position position, String ensembleId, Survey.Asker asker) {
+        for (Member member : old.roster().all()) {
+            requireNoBetter(member.equals(old.own()) ? null : ask(member, asker), old, position);
+        }
+        return new Identity(
+                old.own(),
+                new Roster(old.roster().version() + 1, List.of(old.own()), ""),
+                ensembleId,
+                old.ensemble().isEmpty() ? "unknown" : old.ensemble(),
+                old.cluster(),
+                "",
+                ZxidUtils.makeZxid(position.epoch(), 0),
+                Copy.NO,
+                Map.of());
+    }
+
+    private static @Nullable Greeting ask(Member member, Survey.Asker asker) {
         try {
-            return GreetingWire.ask(
-                    member, config.security().tls().map(TlsCache::new).orElse(null));
+            return asker.ask(member);
         } catch (GreetingWire.Unanswered earlierRelease) {
             throw new CoordinationException(
                     "another member runs and does not report its state: member=" + member + "; stop it first",

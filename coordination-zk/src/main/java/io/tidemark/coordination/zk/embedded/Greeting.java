@@ -91,7 +91,8 @@ record Greeting(
                 && position.epoch() > other.position.epoch();
     }
 
-    private static boolean differ(String first, String second) {
+    /** Returns whether two ids are both known, and are not the same. */
+    static boolean differ(String first, String second) {
         return !first.isEmpty() && !second.isEmpty() && !first.equals(second);
     }
 

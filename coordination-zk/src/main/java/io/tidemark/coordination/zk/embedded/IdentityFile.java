@@ -7,26 +7,30 @@ import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.LockFile;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
-import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
+import java.util.Objects;
+import org.apache.zookeeper.server.persistence.SnapStream;
+import org.apache.zookeeper.server.persistence.Util;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
+import org.apache.zookeeper.server.util.ZxidUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Locks a member's directory, and stores its identity beside the snapshots, so that both are copied and deleted
  * together. The file records its own inode, which a copy does not keep. One thread at a time may write.
  */
-final class IdentityFile implements Closeable {
+final class IdentityFile implements IdentityStore, Closeable {
     private static final int FORMAT = 1;
     private static final String NAME = "member.properties";
 
     private final Path snapshots;
     private final Path file;
     private final LockFile lock;
+    private volatile @Nullable MemberFiles files;
     private @Nullable Identity written;
 
     private IdentityFile(Path directory, LockFile lock) {
@@ -45,52 +49,32 @@ final class IdentityFile implements Closeable {
         return new IdentityFile(directory, lock);
     }
 
-    /** Returns the epoch of the last leader whose data the member has, or 0. */
-    long epoch() throws IOException {
-        Path epoch = snapshots.resolve(QuorumPeer.CURRENT_EPOCH_FILENAME);
-        return Files.exists(epoch) ? Long.parseLong(Files.readString(epoch).strip()) : 0;
+    /**
+     * A new member stores its leader's snapshot before the epoch. If it stopped in between, it must not pass for empty:
+     * it would reset its identity, and then keep the data under the server id that its URI suggests.
+     */
+    @Override
+    public long epoch() throws IOException {
+        Path stored = snapshots.resolve(QuorumPeer.CURRENT_EPOCH_FILENAME);
+        long epoch =
+                Files.exists(stored) ? Long.parseLong(Files.readString(stored).strip()) : 0;
+        if (epoch > 0) {
+            return epoch;
+        }
+        for (File snapshot : MemberRecovery.sorted(snapshots, "snapshot")) {
+            if (!snapshot.getName().endsWith(MemberFiles.TEMPORARY_SUFFIX) && SnapStream.isValidSnapshot(snapshot)) {
+                epoch = ZxidUtils.getEpochFromZxid(Util.getZxidFromName(snapshot.getName(), "snapshot"));
+            }
+        }
+        return epoch;
     }
 
     static boolean existsIn(MemberFiles files) {
         return Files.exists(files.getSnapDir().toPath().resolve(NAME));
     }
 
-    /** Returns the identity with which the member starts. The URI gives the list only if none is stored. */
-    Identity resolve(MemberList uri, int id) throws IOException {
-        Member own = uri.withId(id);
-        Roster seed = Roster.first(uri.all());
-        Identity stored = read();
-        if (stored == null || epoch() == 0) {
-            String token = stored != null
-                            && stored.copy() == Copy.NO
-                            && !stored.token().isEmpty()
-                    ? stored.token()
-                    : SystemSeam.randomIds().get().toString();
-            return Identity.initial(own, seed, token);
-        }
-        String ids = "ensembleId=" + Greeting.orNone(stored.ensemble()) + ", members=" + stored.roster();
-        if (stored.own().id() != id) {
-            throw new CoordinationException("the directory belongs to another member: directoryMemberId="
-                    + stored.own().id() + ", id=" + id + ", " + ids
-                    + "; use this member's own directory, or an empty one");
-        }
-        Roster roster = stored.roster();
-        boolean hasMoved = !stored.isRemoved() && !Roster.isSameAddress(stored.own(), own);
-        boolean hasSameIds = Set.copyOf(roster.ids()).equals(Set.copyOf(seed.ids()));
-        if (hasSameIds && (hasMoved || roster.version() == 0)) {
-            Roster moved = roster.movedTo(seed);
-            return stored.with(moved.withId(id).orElseThrow(), moved);
-        }
-        if (hasMoved) {
-            throw new CoordinationException("the URI gives this member another address than its directory: address="
-                    + own + ", " + ids + "; check both. To change addresses, list exactly these members");
-        }
-        return stored;
-    }
-
-    /** Returns null if the directory is new, or was written by release 99287f3b. */
-    @Nullable
-    Identity read() throws IOException {
+    @Override
+    public @Nullable Identity read() throws IOException {
         if (!Files.exists(file)) {
             return null;
         }
@@ -108,19 +92,31 @@ final class IdentityFile implements Closeable {
         }
     }
 
-    /** The caller must fsync the snapshots' directory afterwards. */
-    void replace(Identity identity) throws IOException {
+    /** Sets the files through which writes go, so that a failed one stops the member. Call it before {@link #write}. */
+    void writeThrough(MemberFiles opened) {
+        files = opened;
+    }
+
+    @Override
+    public void write(Identity identity) throws IOException {
+        if (!identity.equals(written)) {
+            Objects.requireNonNull(files).replace(() -> replace(identity));
+            written = identity;
+        }
+    }
+
+    private void replace(Identity identity) throws IOException {
         Path temporary = Path.of(file + MemberFiles.TEMPORARY_SUFFIX);
         Files.write(temporary, new byte[0]);
         Fields fields = identity.encode().put("version", FORMAT).put("inode", inode(temporary));
         Files.write(temporary, fields.toBytes(), APPEND);
         DurableFiles.force(temporary);
         DurableFiles.rename(temporary, file);
-        written = identity;
     }
 
-    boolean holds(Identity identity) {
-        return identity.equals(written);
+    @Override
+    public String newId() {
+        return SystemSeam.randomIds().get().toString();
     }
 
     /** The device is left out, because its number can change with each mount. */

@@ -22,6 +22,14 @@ import org.jspecify.annotations.Nullable;
 record MemberAddresses(Member own, @Nullable String bind) {
     private static final String USE_BIND = "add the option bind=0.0.0.0 to the URI";
 
+    /** A port cannot be bound. */
+    @SuppressWarnings("serial")
+    static final class CannotListen extends CoordinationException {
+        CannotListen(String message, IOException cause) {
+            super(message, cause);
+        }
+    }
+
     InetSocketAddress listening(int port) {
         return new InetSocketAddress(bind == null ? own.host() : bind, port);
     }
@@ -80,7 +88,7 @@ record MemberAddresses(Member own, @Nullable String bind) {
                                     + USE_BIND
                             : "correct the URI's option bind");
         }
-        return new CoordinationException(
+        return new CannotListen(
                 "cannot listen: address=" + host + ":" + port + ", cause=" + cause.getMessage() + "; " + advice, cause);
     }
 

@@ -1,28 +1,14 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.ConnectionLostException;
-import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationMembers;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.OutcomeUnknownException;
-import io.tidemark.coordination.ReadMode;
-import io.tidemark.coordination.Txn;
-import io.tidemark.coordination.spi.TlsCache;
-import io.tidemark.coordination.zk.ZkCoordinationProvider;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import io.tidemark.coordination.zk.embedded.Survey.NotYet;
-import java.net.URI;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,28 +18,35 @@ import org.jspecify.annotations.Nullable;
  * repeated.
  */
 final class MemberChanges implements CoordinationMembers {
-    private static final long PAUSE_MS = 200;
-    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(8);
-
     /** A client learns a list when it reconnects, within two seconds. It may know only the leaving member. */
     private static final long CLIENTS_MS = 3_000;
 
     private final MemberList uri;
     private final CoordinationConfig config;
-    private final @Nullable TlsCache tls;
+    private final Ensemble ensemble;
 
     /** The last list that the members reported, in case the URI names only one that is being removed. */
     private volatile List<Member> known = List.of();
+
+    /** The running members, as a command reaches them. */
+    interface Ensemble extends Survey.Asker {
+        /** Reads {@link Roster#CHANGE_KEY}, and writes the result, unless it is null or the key has changed. */
+        void updateChange(List<Member> servers, UnaryOperator<byte @Nullable []> change)
+                throws NotYet, InterruptedException;
+
+        /** Waits before the next attempt. */
+        void pause() throws InterruptedException;
+    }
 
     /** One attempt at a step. */
     private interface Step<T> {
         T attempt(Survey survey) throws NotYet, InterruptedException;
     }
 
-    MemberChanges(MemberList uri, CoordinationConfig config) {
+    MemberChanges(MemberList uri, CoordinationConfig config, Ensemble ensemble) {
         this.uri = uri;
         this.config = config;
-        tls = config.tls().map(TlsCache::new).orElse(null);
+        this.ensemble = ensemble;
     }
 
     @Override
@@ -195,52 +188,16 @@ final class MemberChanges implements CoordinationMembers {
                         + ", member=" + member.member() + ", memberPath=" + member.chroot());
             }
         }
-        URI servers = URI.create(serving.stream()
-                .map(member -> member.member().toString())
-                .collect(Collectors.joining(",", "zk://", uri.clientUri().getRawPath())));
-        Identity ensemble = survey.reference().identity();
-        try (Coordination client = new ZkCoordinationProvider().open(servers, forOneAttempt())) {
-            Optional<Entry> stored = result(client.get(Roster.CHANGE_KEY, ReadMode.LINEARIZABLE));
-            Roster pending = stored.isEmpty()
-                    ? null
-                    : EnsembleData.decodeChange(stored.get().value(), ensemble);
-            if (pending == null || pending.version() < next.version()) {
-                byte[] value = EnsembleData.encodeChange(ensemble.ensemble(), next);
-                Txn.Builder write = stored.isEmpty()
-                        ? Txn.builder().create(Roster.CHANGE_KEY, value)
-                        : Txn.builder()
-                                .update(Roster.CHANGE_KEY, value, stored.get().version());
-                var unused = result(client.commit(write.build()));
-            }
-        }
+        Identity reference = survey.reference().identity();
+        ensemble.updateChange(serving.stream().map(Greeting::member).toList(), stored -> {
+            Roster pending = EnsembleData.decodeChange(stored, reference);
+            // A survey from before the first write has no id, and would mistake any change for another ensemble's.
+            boolean isNext = pending == null
+                    ? stored == null || !reference.ensemble().isEmpty()
+                    : pending.version() < next.version();
+            return isNext ? EnsembleData.encodeChange(reference.ensemble(), next) : null;
+        });
         return new NotYet("the members have not adopted the change yet: members=" + survey.describe());
-    }
-
-    /** The change closes the connection, after which a long timeout would only delay the next survey. */
-    private CoordinationConfig forOneAttempt() {
-        return new CoordinationConfig(
-                config.callbackExecutor(),
-                ATTEMPT_TIMEOUT,
-                config.connectTimeout(),
-                config.nanoClock(),
-                config.clientName(),
-                config.callbackErrorHandler(),
-                config.credentials(),
-                config.tls());
-    }
-
-    private static <T> T result(CompletionStage<T> call) throws NotYet, InterruptedException {
-        try {
-            return call.toCompletableFuture().get();
-        } catch (ExecutionException failed) {
-            Throwable cause = failed.getCause();
-            if (cause instanceof ConnectionLostException || cause instanceof OutcomeUnknownException) {
-                throw new NotYet(String.valueOf(cause.getMessage()));
-            }
-            throw cause instanceof CoordinationException known
-                    ? known
-                    : new CoordinationException(failed.toString(), failed);
-        }
     }
 
     private <T> T await(String what, Step<T> step) {
@@ -250,7 +207,7 @@ final class MemberChanges implements CoordinationMembers {
                 try {
                     List<Member> seeds =
                             Stream.concat(uri.all().stream(), known.stream()).toList();
-                    Survey survey = new Survey(seeds, tls);
+                    Survey survey = new Survey(seeds, ensemble);
                     known = survey.roster().all();
                     return step.attempt(survey);
                 } catch (NotYet obstacle) {
@@ -261,7 +218,7 @@ final class MemberChanges implements CoordinationMembers {
                                         + obstacle.getMessage(),
                                 obstacle);
                     }
-                    TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+                    ensemble.pause();
                 }
             }
         } catch (InterruptedException interrupted) {

@@ -17,6 +17,7 @@ final class MemberFailure {
     /** Java reports no error number, and these texts may be translated, so the free space is checked too. */
     private static final Pattern NO_SPACE = Pattern.compile("(?i)no space left|not enough space|quota exceeded");
 
+    private static final Pattern NO_DESCRIPTOR = Pattern.compile("(?i)too many open files");
     private static final long FULL_BYTES = 64 * 1024;
     private static final int CAUSES_MAX = 16;
 
@@ -27,12 +28,28 @@ final class MemberFailure {
         while (!existing.toFile().exists() && existing.getParent() != null) {
             existing = existing.getParent();
         }
-        return causes(failure).stream()
-                        .anyMatch(cause -> cause instanceof IOException
-                                && NO_SPACE.matcher(String.valueOf(cause.getMessage()))
-                                        .find())
+        return says(failure, NO_SPACE)
                 || (has(failure, MemberFiles.WriteFailure.class)
                         && existing.toFile().getUsableSpace() < FULL_BYTES);
+    }
+
+    /** Returns whether the member lacked memory, a file descriptor or a port. Its files are then intact. */
+    static boolean isShortage(Throwable failure) {
+        return has(failure, OutOfMemoryError.class)
+                || has(failure, MemberAddresses.CannotListen.class)
+                || lacksElectionPort(failure)
+                || says(failure, NO_DESCRIPTOR);
+    }
+
+    private static boolean lacksElectionPort(Throwable failure) {
+        return failure instanceof MemberThreads.ExitRequest exit
+                && exit.code() == ExitCode.UNABLE_TO_BIND_QUORUM_PORT.getValue();
+    }
+
+    private static boolean says(Throwable failure, Pattern text) {
+        return causes(failure).stream()
+                .anyMatch(cause -> cause instanceof IOException
+                        && text.matcher(String.valueOf(cause.getMessage())).find());
     }
 
     static String explain(Throwable failure, Path directory) {
@@ -45,7 +62,10 @@ final class MemberFailure {
 
     private static String advice(Throwable failure, Path directory) {
         if (has(failure, OutOfMemoryError.class)) {
-            return "the JVM ran out of memory or threads; raise its limit and restart the broker. The files are intact";
+            return "the JVM ran out of memory or threads; raise its limit if that recurs. The files are intact";
+        }
+        if (says(failure, NO_DESCRIPTOR)) {
+            return "the process has too many open files; raise its limit if that recurs. The files are intact";
         }
         if (has(failure, LinkageError.class)) {
             return "the server needs ZooKeeper 3.8 or 3.9, io.dropwizard.metrics:metrics-core and"
@@ -65,10 +85,8 @@ final class MemberFailure {
             return "the member's files are corrupt. If a majority of the members runs without this one, move the"
                     + " directory away, and the member copies their data. Otherwise keep it: it may be the last copy";
         }
-        if (failure instanceof MemberThreads.ExitRequest exit
-                && exit.code() == ExitCode.UNABLE_TO_BIND_QUORUM_PORT.getValue()) {
-            return "the election port cannot be bound; check that it is free and that this host has the member's"
-                    + " address, and restart the broker";
+        if (lacksElectionPort(failure)) {
+            return "the election port cannot be bound; check that it is free and that this host has its address";
         }
         return "restart the broker, and keep the member's directory. The logger org.apache.zookeeper has the details";
     }

@@ -41,13 +41,10 @@ import org.jspecify.annotations.Nullable;
  * ZooKeeper's server, configured without JVM-wide state.
  *
  * <p>A member without data may have lost transactions that it acknowledged, so its vote could elect a leader that lacks
- * them. So may one that was restored from a copy. {@link Membership} decides when a member abstains. The peer's thread
- * writes the volatile fields.
+ * them. So may one that was restored from a copy. {@link Membership} decides when a member abstains. The member's own
+ * thread writes {@code greeters}, and the peer's thread the other volatile fields.
  */
-final class MemberPeer extends QuorumPeer {
-    /** ZooKeeper counts neither the vote nor the epoch acknowledgement of a member that reports this zxid. */
-    static final long ABSTAINING_ZXID = -1;
-
+final class MemberPeer extends QuorumPeer implements Peer {
     private static final int TICK_MS = 100;
     private static final int SYNC_TICKS_MIN = 5;
 
@@ -64,6 +61,7 @@ final class MemberPeer extends QuorumPeer {
     private final @Nullable TlsCache tls;
     private @Nullable TlsClientPort tlsPort;
     private @Nullable ZKDatabase database;
+    private volatile List<Greeter> greeters = List.of();
     private volatile Roster roster;
     private volatile @Nullable Member withOtherList;
 
@@ -119,7 +117,21 @@ final class MemberPeer extends QuorumPeer {
         clients.configure(addresses.listening(own.clientPort()), CONNECTIONS_PER_HOST_MAX, -1, false);
         setCnxnFactory(clients);
         start();
-        membership.startGreeting();
+        startGreeting();
+    }
+
+    @Override
+    public void startGreeting() {
+        greeters.forEach(Greeter::close);
+        greeters = membership
+                .toGreet()
+                .map(member -> Greeter.start(member, membership, tls))
+                .toList();
+    }
+
+    @Override
+    public void greetNow() {
+        greeters.forEach(Greeter::greetNow);
     }
 
     /** ZooKeeper publishes the verifier's text in a node. Clients find a changed list there, in a comment. */
@@ -142,12 +154,14 @@ final class MemberPeer extends QuorumPeer {
         };
     }
 
-    boolean runsWith(Roster list) {
+    @Override
+    public boolean runsWith(Roster list) {
         return roster.equals(list);
     }
 
-    /** Makes a leader or a follower start an election, as ZooKeeper does when one of its threads fails. */
-    void leaveQuorum() {
+    /** ZooKeeper does the same when one of its threads fails. */
+    @Override
+    public void leaveQuorum() {
         ZooKeeperServer server = getActiveServer();
         if (server != null && server.isRunning()) {
             server.getZooKeeperServerListener().notifyStopping("member list", 0);
@@ -177,6 +191,7 @@ final class MemberPeer extends QuorumPeer {
 
     /** Stops the server and waits for the peer's thread. */
     void close() throws IOException, InterruptedException {
+        greeters.forEach(Greeter::close);
         membership.detach();
         shutdown();
         join(TimeUnit.SECONDS.toMillis(5));
@@ -195,7 +210,18 @@ final class MemberPeer extends QuorumPeer {
         return own.serverId();
     }
 
-    boolean hasQuorum() {
+    @Override
+    public boolean isElecting() {
+        return getZabState() == ZabState.ELECTION;
+    }
+
+    @Override
+    public boolean leads() {
+        return leader != null;
+    }
+
+    @Override
+    public boolean hasQuorum() {
         return getZabState() == ZabState.BROADCAST;
     }
 
@@ -203,28 +229,34 @@ final class MemberPeer extends QuorumPeer {
         return roster.all();
     }
 
-    long electedId() {
+    @Override
+    public long electedId() {
         Vote vote = getCurrentVote();
         return vote == null ? -1 : vote.getId();
     }
 
-    DataTree tree() {
+    @Override
+    public String ensembleId() {
+        return EnsembleData.ensembleId(tree());
+    }
+
+    private DataTree tree() {
         return getZkDb().getDataTree();
     }
 
-    long lastZxid() {
+    @Override
+    public long lastZxid() {
         return tree().lastProcessedZxid;
     }
 
-    /** Returns the last zxid that is known to be committed, or 0. */
-    long committedZxid() {
+    @Override
+    public long committedZxid() {
         Long zxid = whileServing(this::lastZxid);
         return zxid == null ? 0 : zxid;
     }
 
-    /** Returns the last committed member list in the data, or null. */
-    @Nullable
-    Roster committedChange(String chroot, Identity of) {
+    @Override
+    public @Nullable Roster committedChange(String chroot, Identity of) {
         DataNode node = tree().getNode(chroot + Roster.CHANGE_KEY.path());
         return node == null ? null : whileServing(() -> EnsembleData.decodeChange(node.getData(), of));
     }
@@ -249,8 +281,8 @@ final class MemberPeer extends QuorumPeer {
         return withOtherList;
     }
 
-    /** Returns the other members to which this one has no connection. */
-    List<Member> unreachable() {
+    @Override
+    public List<Member> unreachable() {
         QuorumCnxManager connections = getQuorumCnxManager();
         return roster.all().stream()
                 .filter(member -> !member.equals(own) && !connections.connectedToPeer(member.serverId()))
@@ -259,7 +291,7 @@ final class MemberPeer extends QuorumPeer {
 
     @Override
     public long getLastLoggedZxid() {
-        return membership.abstains() ? ABSTAINING_ZXID : super.getLastLoggedZxid();
+        return membership.abstains() ? Ballot.ABSTAINING_ZXID : super.getLastLoggedZxid();
     }
 
     @Override

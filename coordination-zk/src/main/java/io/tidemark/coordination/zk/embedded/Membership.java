@@ -2,8 +2,6 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.Greeting.Position;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
@@ -15,69 +13,72 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.apache.zookeeper.server.DataTree;
 import org.apache.zookeeper.server.util.ZxidUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a member's identity current, and decides whether it may vote. It outlives the peers, which are
- * replaced after a full disk, and when a member must stop voting or gets another server id.
+ * replaced after a full disk, and when a member must stop voting or gets another server id. It reaches the server, the
+ * directory and the clock only through its arguments, so that a model can run it.
  *
  * <p>The member's own thread calls {@link #load} and {@link #step}, and the peer's thread the methods for epochs. They
  * write under this object's lock. Connection threads only read, and never wait for a disk.
  */
 final class Membership {
-    private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
     private static final long MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Lets an ensemble that has grown from this one member greet it before it starts a new one. */
+    /** Lets an ensemble that has grown from this one member greet it before it forms a quorum alone. */
     private static final long ALONE_NS = TimeUnit.MILLISECONDS.toNanos(3 * GreetingPace.SHORT_PAUSE_MS);
 
     private static final long SWITCH_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final MemberList uri;
     private final CoordinationServer.Config config;
-    private final IdentityFile file;
-    private final @Nullable TlsCache tls;
+    private final IdentityStore file;
     private final @Nullable Identity storedAtStart;
-    private final Contacts contacts = new Contacts();
-    private final LongSupplier nanoClock = SystemSeam.nanoClock();
+    private final boolean predatesIdentities;
+    private final Contacts contacts;
+    private final LongSupplier nanoClock;
+    private final Logger log;
     private volatile Identity identity;
     private volatile long epoch;
     private volatile String derivedId = "";
-    private volatile @Nullable MemberPeer peer;
+    private volatile @Nullable Peer peer;
     private volatile @Nullable Long servingSinceNs;
     private volatile @Nullable String awaited;
     private volatile @Nullable Position floor;
     private volatile boolean isFounding;
-    private volatile List<Greeter> greeters = List.of();
     private List<Member> unreachable = List.of();
-    private boolean hasAdopted;
+    private @Nullable String adoptedFrom;
     private long adoptedNs;
     private long startNs;
     private long nextMarkNs;
 
     /** Reads the identity, and rejects a directory of another member. */
-    Membership(MemberList uri, CoordinationServer.Config config, IdentityFile file, @Nullable TlsCache tls)
+    Membership(MemberList uri, CoordinationServer.Config config, IdentityStore file, LongSupplier nanoClock, Logger log)
             throws IOException {
         this.uri = uri;
         this.config = config;
         this.file = file;
-        this.tls = tls;
+        this.nanoClock = nanoClock;
+        this.log = log;
+        contacts = new Contacts(nanoClock);
         identity = file.resolve(uri, config.id());
         storedAtStart = file.read();
+        // A removed member starts no peer, and the others believe its list only if it reports data.
+        epoch = file.epoch();
+        predatesIdentities = storedAtStart == null && epoch > 0;
     }
 
     /** Prepares a run of a peer, after the directory was repaired. */
-    synchronized void load(MemberFiles files) throws IOException {
+    synchronized void load() throws IOException {
         epoch = file.epoch();
         if (epoch == 0 && identity.mark() > 0) {
             identity = file.resolve(uri, config.id());
         }
         if (epoch == 0) {
-            files.replace(() -> file.replace(identity));
+            file.write(identity);
         }
         floor = null;
         isFounding = false;
@@ -85,18 +86,12 @@ final class Membership {
     }
 
     /** Runs when the peer has loaded its data, and before it listens. */
-    void attach(MemberPeer started) {
+    void attach(Peer started) {
         peer = started;
-        deriveId(started.tree());
-    }
-
-    void startGreeting() {
-        greeters.forEach(Greeter::close);
-        greeters = others().map(member -> Greeter.start(member, this, tls)).toList();
+        deriveId(started);
     }
 
     void detach() {
-        greeters.forEach(Greeter::close);
         servingSinceNs = null;
         peer = null;
     }
@@ -117,7 +112,7 @@ final class Membership {
         // The epoch is written last, so a member never reports data with the mark of an empty one.
         long current = epoch;
         Identity own = identity;
-        MemberPeer running = peer;
+        Peer running = peer;
         Long sinceNs = servingSinceNs;
         boolean isServing = sinceNs != null && running != null && running.runsWith(own.roster());
         return new Greeting(
@@ -126,13 +121,13 @@ final class Membership {
                 uri.chroot(),
                 current == 0 ? Position.EMPTY : new Position(current, running == null ? 0 : running.lastZxid()),
                 isServing ? TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - Objects.requireNonNull(sinceNs)) : -1,
-                running != null && running.leader != null,
+                running != null && running.leads(),
                 awaited);
     }
 
     /** A connection is only as good as the list by which the peer counts. */
     boolean admits(Greeting own, Greeting theirs) {
-        MemberPeer running = peer;
+        Peer running = peer;
         return running != null && running.runsWith(own.roster()) && own.admits(theirs);
     }
 
@@ -140,7 +135,7 @@ final class Membership {
         Greeting own = greeting();
         Greeting earlier = contacts.record(sender, theirs);
         if (own.hasQuorum() && own.isForeignTo(theirs) && (earlier == null || !own.isForeignTo(earlier))) {
-            LOG.warn("a member of another cluster is rejected: member={}, {}", sender, own.idsBeside(theirs));
+            log.warn("a member of another cluster is rejected: member={}, {}", sender, own.idsBeside(theirs));
         }
     }
 
@@ -183,27 +178,29 @@ final class Membership {
     }
 
     /** Stores the ids and the list before the member takes a leader's data. */
-    synchronized void beforeEpoch(MemberPeer running) throws IOException {
+    synchronized void beforeEpoch(Peer running) throws IOException {
         Greeting own = greeting();
         Greeting leader = leaderOf(running);
-        String ensemble = identity.ensemble().isEmpty() && leader != null ? leader.ensemble() : own.ensemble();
+        // An empty member may have the id of an ensemble that it has failed to join.
+        String known = hasData() ? own.ensemble() : "";
+        String ensemble = leader != null && (!hasData() || identity.ensemble().isEmpty()) ? leader.ensemble() : known;
         String cluster = Stream.concat(
                         Stream.of(identity.cluster(), own.hostCluster()),
                         contacts.recent().values().stream().filter(own::admits).map(Greeting::cluster))
                 .filter(id -> !id.isEmpty())
                 .findFirst()
                 .orElse("");
-        store(running, identity.withIds(ensemble.isEmpty() ? own.ensemble() : ensemble, cluster));
+        store(running, identity.withIds(ensemble.isEmpty() ? known : ensemble, cluster));
     }
 
     /** Runs when the member has stored all that the leader of this epoch started with. */
-    synchronized void afterEpoch(MemberPeer running, long newEpoch) throws IOException {
+    synchronized void afterEpoch(Peer running, long newEpoch) throws IOException {
         store(running, identity.reaching(Math.max(running.lastZxid(), ZxidUtils.makeZxid(newEpoch, 0))));
         epoch = newEpoch;
     }
 
     /** Acts on the data and the greetings. Returns false if the peer must be replaced. */
-    synchronized boolean step(MemberPeer running) throws IOException {
+    synchronized boolean step(Peer running) throws IOException {
         long nowNs = nanoClock.getAsLong();
         if (!running.runsWith(roster())) {
             running.leaveQuorum();
@@ -214,15 +211,15 @@ final class Membership {
         if (hasQuorum != (servingSinceNs != null)) {
             servingSinceNs = hasQuorum ? nowNs : null;
             nextMarkNs = nowNs;
-            greeters.forEach(Greeter::greetNow);
+            running.greetNow();
         }
         List<Member> missing = running.unreachable();
         if (!missing.equals(unreachable)) {
             unreachable = missing;
-            greeters.forEach(Greeter::greetNow);
+            running.greetNow();
         }
-        if (hasData() && (hasQuorum || running.getZabState() == MemberPeer.ZabState.ELECTION)) {
-            deriveId(running.tree());
+        if (hasData() && (hasQuorum || running.isElecting())) {
+            deriveId(running);
         }
         Standing standing = standing();
         Roster committed = running.committedChange(uri.chroot(), standing.own().identity());
@@ -237,7 +234,7 @@ final class Membership {
             return false;
         }
         if (standing.isRefuted()) {
-            LOG.warn(
+            log.warn(
                     "the directory of the embedded ZooKeeper is an older copy, so its member does not vote until it has"
                             + " caught up: member={}",
                     identity.own());
@@ -251,7 +248,7 @@ final class Membership {
         if (hasQuorum) {
             withQuorum(running, standing, nowNs);
         } else {
-            withoutQuorum(standing, nowNs);
+            withoutQuorum(running, standing, nowNs);
         }
         return true;
     }
@@ -260,7 +257,7 @@ final class Membership {
         return new Standing(greeting(), contacts.recent());
     }
 
-    private void withQuorum(MemberPeer running, Standing standing, long nowNs) throws IOException {
+    private void withQuorum(Peer running, Standing standing, long nowNs) throws IOException {
         awaited = null;
         if (identity.ensemble().isEmpty()) {
             // The leader chooses, because the oldest node may be deleted before every member has seen it.
@@ -277,12 +274,12 @@ final class Membership {
             learnt = standing.own().admits(other) ? learnt.learning(other.identity()) : learnt;
         }
         if (!learnt.equals(identity)) {
-            write(running, learnt);
+            write(learnt);
         }
     }
 
     /** The URI may name the address of a replacement that has not happened yet. The others then keep the stored one. */
-    private void preferStoredAddresses(Standing standing, long nowNs) {
+    private void preferStoredAddresses(Peer running, Standing standing, long nowNs) {
         Identity stored = storedAtStart;
         if (stored == null || !hasData() || !stored.own().equals(identity.own())) {
             return;
@@ -293,31 +290,34 @@ final class Membership {
                 && standing.fellows().stream().anyMatch(other -> list.isSameAs(other.roster()))) {
             identity = identity.with(identity.own(), list);
             adoptedNs = nowNs;
-            startGreeting();
+            running.startGreeting();
         }
     }
 
-    private void withoutQuorum(Standing standing, long nowNs) {
-        preferStoredAddresses(standing, nowNs);
+    private void withoutQuorum(Peer running, Standing standing, long nowNs) {
+        preferStoredAddresses(running, standing, nowNs);
+        if (roster().all().size() == 1 && nowNs - startNs < ALONE_NS) {
+            return;
+        }
         Position best = identity.copy() == Copy.SUSPECTED ? standing.mostRecentOfAll() : null;
         if (best != null) {
             floor = best;
         }
-        if (!hasData() && roster().all().size() == 1 && awaited == null && nowNs - startNs >= ALONE_NS) {
+        if (!hasData() && roster().all().size() == 1 && awaited == null) {
             found();
         }
     }
 
-    private boolean adopt(MemberPeer running, Roster next) throws IOException {
+    private boolean adopt(Peer running, Roster next) throws IOException {
         if (next.version() <= roster().version()) {
             return false;
         }
         servingSinceNs = null;
-        write(running, identity.with(identity.own(), next));
+        write(identity.with(identity.own(), next));
         adoptedNs = nanoClock.getAsLong();
-        startGreeting();
+        running.startGreeting();
         running.leaveQuorum();
-        LOG.info("the embedded ZooKeeper has a new member list: members={}, version={}", next, next.version());
+        log.info("the embedded ZooKeeper has a new member list: members={}, version={}", next, next.version());
         return true;
     }
 
@@ -326,51 +326,65 @@ final class Membership {
         Roster next = informed.roster();
         Member listed = next.find(identity.own()).orElse(null);
         awaited = listed == null ? informed.ensemble() : null;
-        boolean isLater = next.version() > roster().version() || (!hasAdopted && !next.isSameAs(roster()));
+        // The versions of two ensembles say nothing about each other.
+        boolean isFirst = adoptedFrom == null || Greeting.differ(adoptedFrom, informed.ensemble());
+        boolean isLater = next.version() > roster().version() || (isFirst && !next.isSameAs(roster()));
         if (listed == null || !isLater) {
             return false;
         }
-        hasAdopted = true;
+        adoptedFrom = informed.ensemble();
         identity = identity.with(listed, next);
         return true;
     }
 
     /** Returns null if this member leads, or its leader has no greetings. */
-    private @Nullable Greeting leaderOf(MemberPeer running) {
+    private @Nullable Greeting leaderOf(Peer running) {
         return roster().withServerId(running.electedId())
-                .filter(leader -> leader.serverId() != running.serverId())
+                .filter(leader -> leader.serverId() != identity.own().serverId())
                 .map(contacts::latest)
                 .orElse(null);
     }
 
-    private void deriveId(DataTree tree) {
-        if (hasData() && identity.ensemble().isEmpty() && derivedId.isEmpty()) {
-            derivedId = EnsembleData.ensembleId(tree);
+    /** An uncommitted first write may be replaced, and its id would then make the member a stranger to the others. */
+    private void deriveId(Peer running) {
+        if (!hasData() || !identity.ensemble().isEmpty() || !derivedId.isEmpty()) {
+            return;
+        }
+        boolean wasServing = running.committedZxid() > 0;
+        String id = running.ensembleId();
+        if ((wasServing && running.committedZxid() > 0)
+                || predatesIdentities
+                || contacts.recent().values().stream()
+                        .anyMatch(other -> other.ensemble().equals(id))) {
+            derivedId = id;
         }
     }
 
-    private void update(MemberPeer running, UnaryOperator<Identity> change) throws IOException {
+    private void update(Peer running, UnaryOperator<Identity> change) throws IOException {
         Identity next = change.apply(identity);
         if (!next.equals(identity)) {
             store(running, next);
         }
     }
 
-    private void store(MemberPeer running, Identity next) throws IOException {
-        write(running, next);
-        greeters.forEach(Greeter::greetNow);
+    private void store(Peer running, Identity next) throws IOException {
+        write(next);
+        running.greetNow();
     }
 
-    private void write(MemberPeer running, Identity next) throws IOException {
-        if (!file.holds(next)) {
-            ((MemberFiles) running.getTxnFactory()).replace(() -> file.replace(next));
-        }
+    private void write(Identity next) throws IOException {
+        file.write(next);
         identity = next;
     }
 
-    Stream<Member> others() {
+    /** An empty member also greets those of its URI, because it may have adopted the list of an outdated member. */
+    Stream<Member> toGreet() {
         Identity own = identity;
-        return own.roster().all().stream()
-                .filter(member -> member.serverId() != own.own().serverId());
+        Stream<Member> unlisted = uri.all().stream()
+                .filter(member -> !hasData() && own.roster().find(member).isEmpty());
+        return Stream.concat(
+                own.roster().all().stream()
+                        .filter(member -> member.serverId() != own.own().serverId()),
+                unlisted);
     }
 }

@@ -105,6 +105,9 @@ record Roster(long version, List<Member> all, String newcomer) {
     }
 
     boolean isSameAs(Roster other) {
+        if (equals(other)) {
+            return true;
+        }
         return version == other.version
                 && all.size() == other.all.size()
                 && all.stream()

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -136,6 +138,12 @@ record Standing(Greeting own, Map<String, Greeting> heard) {
                     + own.member().id() + "="
                     + own.member();
         }
+        if (!own.hasData()
+                && fellows().isEmpty()
+                && Set.copyOf(ensembleIds().values()).size() > 1) {
+            return "the other members belong to different ensembles: ensembleIds=" + ensembleIds()
+                    + "; stop those that have a wrong or an outdated directory";
+        }
         Member other = disagreeing == null ? withOtherList() : disagreeing;
         if (other != null) {
             String problem = "another host has a different member list: host=" + other + ", ownList="
@@ -147,15 +155,25 @@ record Standing(Greeting own, Map<String, Greeting> heard) {
             return problem;
         }
         String majority = "a majority of members that have their data";
+        String withoutIt = " without it; if those are lost, continue with --force-new-ensemble";
         return switch (own.identity().copy()) {
-            case OUTDATED -> "this member's directory is an older copy, so it needs " + majority + " without it";
-            case SUSPECTED ->
-                "this member's directory is a copy, so it needs all members, or " + majority + " without it";
+            case OUTDATED -> "this member's directory is an older copy, so it needs " + majority + withoutIt;
+            case SUSPECTED -> "this member's directory is a copy, so it needs all members, or " + majority + withoutIt;
             case NO ->
                 own.hasData()
                         ? "it needs " + majority
                         : "this member has no data, so it needs all members to start a new ensemble, or " + majority;
         };
+    }
+
+    private Map<String, String> ensembleIds() {
+        Map<String, String> ids = new TreeMap<>();
+        heard.forEach((address, other) -> {
+            if (other.hasData() && !other.ensemble().isEmpty()) {
+                ids.put(address, other.ensemble());
+            }
+        });
+        return ids;
     }
 
     /** Returns a member whose list has the same version and other addresses. One that waits to be added is none. */

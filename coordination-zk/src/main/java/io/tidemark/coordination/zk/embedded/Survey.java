@@ -2,7 +2,6 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.EnsembleMember.State;
-import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.util.Comparator;
@@ -19,10 +18,15 @@ final class Survey {
             .thenComparing(Greeting::hasData)
             .thenComparingLong(greeting -> greeting.roster().version());
 
-    private final @Nullable TlsCache tls;
+    private final Asker asker;
     private final Map<String, Greeting> replies = new HashMap<>();
     private final Map<String, String> failures = new TreeMap<>();
     private final Greeting reference;
+
+    /** Gets the greeting of a member, without being one. */
+    interface Asker {
+        Greeting ask(Member member) throws IOException;
+    }
 
     /** A condition that may pass. */
     @SuppressWarnings("serial")
@@ -32,8 +36,8 @@ final class Survey {
         }
     }
 
-    Survey(List<Member> seeds, @Nullable TlsCache tls) throws NotYet {
-        this.tls = tls;
+    Survey(List<Member> seeds, Asker asker) throws NotYet {
+        this.asker = asker;
         seeds.forEach(this::ask);
         Greeting seed = replies.values().stream()
                 .max(AUTHORITY)
@@ -54,7 +58,7 @@ final class Survey {
         String address = member.toString();
         if (!replies.containsKey(address) && !failures.containsKey(address)) {
             try {
-                replies.put(address, GreetingWire.ask(member, tls));
+                replies.put(address, asker.ask(member));
             } catch (GreetingWire.Unanswered closed) {
                 failures.put(address, CLOSES);
             } catch (IOException failed) {

@@ -13,6 +13,8 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -83,6 +85,47 @@ class MemberHostTest {
     @Test
     void shouldChangeNothingInTheJvm() throws IOException, InterruptedException {
         assertEquals(List.of(), findings("changed", "state", root.toString()));
+    }
+
+    @Test
+    void shouldStartAgainAfterAThreadRanOutOfMemory() throws InterruptedException {
+        try (TestEnsemble ensemble = new TestEnsemble(root, 1, PLAIN)) {
+            ensemble.up(1);
+            ensemble.write("/before");
+            Thread failing = new Thread(ensemble.threads(1).get(0).getThreadGroup(), () -> {
+                throw new OutOfMemoryError("Java heap space");
+            });
+            failing.start();
+            failing.join();
+
+            CoordinationServer member = ensemble.member(1);
+            Await.until(member::waitingFor, () -> member.waitingFor().contains("ran out of memory"));
+            Await.until(member::waitingFor, () -> member.waitingFor().endsWith("has a quorum"));
+            assertTrue(ensemble.holds("/before"));
+            assertFalse(ensemble.failure.isDone());
+        }
+    }
+
+    // Only a leader binds its quorum port. Member 1 must lead, because member 3 has missed a write.
+    @Test
+    void shouldStartAgainWhenItsQuorumPortIsFree() throws IOException {
+        try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
+            ensemble.up(1, 2, 3);
+            ensemble.stop(3);
+            ensemble.stop(2);
+            ensemble.up(2);
+            ensemble.write("/key");
+            ensemble.stopAll();
+            ensemble.start(1);
+            try (ServerSocket taken =
+                    new ServerSocket(ensemble.ports.get(0) + 1, 1, InetAddress.getLoopbackAddress())) {
+                ensemble.start(3);
+                ensemble.assertWaits(1, "cannot listen: address=127.0.0.1:" + taken.getLocalPort());
+            }
+            ensemble.awaitJoined();
+            assertTrue(ensemble.holds("/key"));
+            assertFalse(ensemble.failure.isDone());
+        }
     }
 
     // The image holds what reached the device, so its copy is the disk after a power failure. The third life writes

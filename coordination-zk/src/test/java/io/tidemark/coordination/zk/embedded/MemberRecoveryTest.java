@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.net.URI;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -198,6 +199,23 @@ class MemberRecoveryTest {
         assertTrue(files.takeSlowestFsyncNs() > 0, "the log was fsynced");
         assertEquals(2 * EPOCH + 1, reopen());
         assertEquals(null, database.getNode("/" + (EPOCH + 3)));
+    }
+
+    // A new member has stored its leader's snapshot, and has stopped before it stored the epoch.
+    @Test
+    void shouldKeepTheIdentityOfAMemberThatHasOnlyASnapshot() throws IOException {
+        MemberList uri = MemberList.parse(URI.create("zk+embedded://h1,h2,h4/t?ids=1,2,4"));
+        Roster grown = Roster.first(uri.all().subList(0, 2)).adding(uri.withId(4), "token");
+        Identity added = Identity.initial(grown.withId(4).orElseThrow(), grown, "token");
+        try (IdentityFile file = IdentityFile.lock(root)) {
+            file.writeThrough(files);
+            file.write(added);
+            Files.writeString(files.getSnapDir().toPath().resolve("currentEpoch"), "0");
+            assertEquals(0, file.epoch());
+            snapshot();
+            assertEquals(1, file.epoch());
+            assertEquals(added, file.resolve(uri, 4));
+        }
     }
 
     @Test
