@@ -8,8 +8,8 @@ import java.io.OutputStream;
 @FunctionalInterface
 public interface Snapshot extends AutoCloseable {
     /**
-     * Returns the view of a state that takes no bytes, as that of a stateless machine does. Any other view that writes
-     * nothing is rejected once a command has been applied, because that usually means a stream that was not flushed.
+     * Returns the view of a state that takes no bytes. If a machine has state, any other view that writes nothing is
+     * rejected, because that usually means a stream that was not flushed.
      */
     static Snapshot empty() {
         return SnapshotTask.EMPTY;

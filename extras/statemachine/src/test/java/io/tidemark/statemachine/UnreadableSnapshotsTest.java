@@ -101,6 +101,31 @@ class UnreadableSnapshotsTest extends OneBroker {
     }
 
     @Test
+    void shouldTrimTheLogOfANewStatelessMachine() {
+        final var host = start(new Stateless());
+        for (int round = 1; round <= 2; round++) {
+            host.submit(1L).join();
+            host.snapshot().join();
+        }
+        assertTrue(startOffset(client, COMMANDS) > 0);
+    }
+
+    @Test
+    void shouldRejectAViewWithoutStateOnceTheMachineHasShownSome() {
+        final Faulty first = new Faulty();
+        try (var host = start(first)) {
+            host.submit(1L).join();
+            host.snapshot().join();
+            first.fault = view -> out -> {};
+            assertRejected(host, "Snapshot.empty()");
+        }
+
+        final Faulty restored = new Faulty();
+        restored.fault = view -> out -> {};
+        assertRejected(start(restored), "Snapshot.empty()");
+    }
+
+    @Test
     void shouldStoreOnlyASnapshotThatASpareRestores() {
         final List<Long> restored = new CopyOnWriteArrayList<>();
         final Faulty faulty = new Faulty();

@@ -40,6 +40,9 @@ public final class Replica {
     /** Whether the machine ignored the stream of its last restore, which shows that its snapshots need no bytes. */
     private boolean isStateless;
 
+    /** Whether the machine has restored bytes, resumed from its own files, or returned a view that holds something. */
+    private boolean hasShownState;
+
     /** The restored snapshot, until its request has been found in the log. */
     private @Nullable StoredSnapshot restored;
 
@@ -318,8 +321,9 @@ public final class Replica {
         final byte[] state = state();
         final Snapshot view = Objects.requireNonNull(machine.snapshot(), "snapshot() returned null");
         final SnapshotTask task = new SnapshotTask(id, offset, version, snapshots.lastComplete(), state, view);
+        hasShownState |= task.canHoldState();
         // The time is 0 until the first command.
-        if (isStateless || timeMs == 0) {
+        if (isStateless || !hasShownState || timeMs == 0) {
             task.allowEmpty();
         }
         return task;
@@ -384,6 +388,7 @@ public final class Replica {
     void readCheckpoint(DataInput in) throws IOException {
         nextOffset = in.readLong() - 1;
         resumed = in.readInt();
+        hasShownState = true;
         setVersion(in.readInt());
         readState(in, nextOffset);
         snapshots.readProgress(in);
@@ -407,6 +412,7 @@ public final class Replica {
         setVersion(snapshot.version());
         readState(new DataInputStream(chunks), snapshot.offset());
         agreement.onRestored(snapshot.offset());
+        hasShownState |= chunks.available() > 0;
         final long reads = chunks.reads();
         machine.restore(chunks);
         isStateless = chunks.reads() == reads;

@@ -4,7 +4,9 @@ import io.tidemark.statemachine.Snapshot;
 import io.tidemark.statemachine.StateMachine;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -48,6 +50,13 @@ public final class SnapshotTask implements AutoCloseable {
         this.replicaState = replicaState;
         this.view = view;
         this.mayBeEmpty = view == EMPTY;
+    }
+
+    /** Returns false for a view without fields, such as the {@code out -> {}} of a stateless machine. */
+    boolean canHoldState() {
+        return view.getClass().getSuperclass() != Object.class
+                || Arrays.stream(view.getClass().getDeclaredFields())
+                        .anyMatch(field -> !Modifier.isStatic(field.getModifiers()));
     }
 
     /** Accepts an empty view, because the machine is known to have no state. */
