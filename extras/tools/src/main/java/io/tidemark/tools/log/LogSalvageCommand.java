@@ -49,8 +49,8 @@ final class LogSalvageCommand extends Subcommand implements Callable<Integer> {
         out().println("total problems=" + report.problems().size() + " lostOffsets=" + report.lostOffsets()
                 + (dryRun ? " (dry run)" : ""));
         if (!dryRun && report.lostOffsets() > 0 && isInBrokersDirectory()) {
-            err().println("the broker no longer counts as having every record: after its start, each partition of"
-                    + " which it has the last copy is offline until you run"
+            err().println("this replica no longer counts as having every record: if it is the last copy, its partition"
+                    + " is offline after the broker's start until you run"
                     + " tidemark topic elect-unclean TOPIC --accept-loss");
         }
         return dryRun && !report.isIntact() ? 1 : 0;
