@@ -122,6 +122,7 @@ final class PackagingIT {
         for (String line : List.of(
                 "\"state\":\"RUNNING\"",
                 "\"name\":\"tidemark.broker.running\"",
+                "BrokerAvailability ACCEPTING_TRAFFIC",
                 "Receipt[sold=3]",
                 "\"state\":\"READY\"",
                 "\"name\":\"tidemark.machine.lag\"",

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.boot.availability.ApplicationAvailability;
 
 /** Runs the starter's broker beside Actuator, Spring Kafka and a WebFlux server on Spring Boot's version of Netty. */
 @SpringBootApplication
@@ -30,6 +31,9 @@ public class BootHost {
 
             var stock = context.getBean(BootHost.class).stock;
             System.out.println(stock.submit(new Stock.Sell(3, Instant.now())).join());
+
+            var availability = context.getBean(ApplicationAvailability.class);
+            System.out.println(availability.getClass().getSimpleName() + " " + availability.getReadinessState());
 
             String server = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port");
             System.out.println(get(server + "/actuator/health/tidemark").join());
