@@ -59,6 +59,8 @@ class ElectionLossTest {
             rewrite(world, state -> state.withLeader(NINE, List.of(EIGHT, NINE), List.of()));
             fault.run();
             world.first.admin(elect(PartitionChanges.Kind.ELECT_PREFERRED));
+            // Broker 9 is only a registration here, which does not name its successors.
+            world.cluster.advance(Duration.ofSeconds(4));
             ControllerNode next = succeed(world);
             assertSettled(world.await(next.admin(elect(PartitionChanges.Kind.ELECT_PREFERRED))));
 
