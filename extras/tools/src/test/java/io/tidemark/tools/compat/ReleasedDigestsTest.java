@@ -41,7 +41,8 @@ class ReleasedDigestsTest {
     void shouldDivergeWithOtherResults() {
         try (Broker broker = SampleBroker.start(directory);
                 Replicated<String, String> host = new SampleAccount(directory.resolve("new.db"), "$").start(broker)) {
-            Await.until(() -> "a divergence: " + host.status(), () -> host.status().resultsDiffer());
+            Await.until(
+                    () -> "a divergence: " + host.status(), () -> host.status().resultsDiffer());
         }
     }
 
