@@ -27,10 +27,6 @@ import org.jspecify.annotations.Nullable;
 /** Reaches the members of an ensemble through their election ports and their client ports. Thread-safe. */
 final class RemoteEnsemble implements MemberChanges.Ensemble {
     private static final long PAUSE_MS = 200;
-
-    /** A survey costs each member a full handshake, which competes with the election that it waits for. */
-    private static final long TLS_PAUSE_MS = 1_000;
-
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(8);
 
     private final MemberList uri;
@@ -69,7 +65,7 @@ final class RemoteEnsemble implements MemberChanges.Ensemble {
 
     @Override
     public void pause() throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep(tls == null ? PAUSE_MS : TLS_PAUSE_MS);
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
     }
 
     /** The change closes the connection, after which a long timeout would only delay the next survey. */
