@@ -8,7 +8,8 @@ module io.tidemark.log {
 
     exports io.tidemark.log;
     exports io.tidemark.log.io;
-    // Not API. Tidemark's other jars use it, also from the class path.
+    // Not API. Tidemark's other jars use these, also from the class path.
+    exports io.tidemark.log.memory;
     exports io.tidemark.log.thread;
 
     uses io.tidemark.log.io.ObjectStore.Provider;

@@ -6,12 +6,13 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -194,7 +195,7 @@ public class AppendBenchmark extends PeerBenchmark {
     /** A heap buffer and a batch to copy. */
     @State(Scope.Thread)
     public static class Memory {
-        private final UnsafeBuffer memory = new UnsafeBuffer(new byte[MEMORY_BYTES]);
+        private final MutableDirectBuffer memory = Buffers.wrap(new byte[MEMORY_BYTES]);
         private BatchBuilder batch;
         private int position;
 

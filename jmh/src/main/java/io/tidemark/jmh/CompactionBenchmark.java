@@ -8,6 +8,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -15,7 +16,6 @@ import java.util.BitSet;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.storage.internals.log.Cleaner;
@@ -117,7 +117,7 @@ public class CompactionBenchmark extends PeerBenchmark {
                     .segmentBytes(SEGMENT_BYTES)
                     .build();
             log = store.openLog(new TopicPartition("table", 0), new UUID(1, 1), config);
-            fill(batch -> log.append(new UnsafeBuffer(batch), 0, batch.length, 0));
+            fill(batch -> log.append(Buffers.wrap(batch), 0, batch.length, 0));
             log.flush();
             log.releaseOwnership();
         }

@@ -6,6 +6,7 @@ import io.tidemark.log.LogTail;
 import io.tidemark.log.io.DirectoryObjectStore;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.fake.MemoryObjectStore;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.upload.BatchInput;
 import io.tidemark.log.upload.Claim;
@@ -23,7 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,7 +104,7 @@ final class FilledArchive {
                 batch.append(offset + i, null, value);
             }
             batch.build(-1, (short) -1, -1);
-            UnsafeBuffer bytes = new UnsafeBuffer(batch.buffer(), 0, batch.length());
+            MutableDirectBuffer bytes = Buffers.wrap(batch.buffer(), 0, batch.length());
             bytes.putLong(0, offset, ByteOrder.BIG_ENDIAN);
             return bytes;
         }

@@ -2,8 +2,9 @@ package io.tidemark.jmh;
 
 import io.tidemark.log.LogTail;
 import io.tidemark.log.RecordCursor;
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Scans a non-empty Tidemark log repeatedly. Each value is copied once, as by {@link ChronicleLog#next}: by the tail,
@@ -11,11 +12,11 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class LogScan implements AutoCloseable {
     private final LogTail tail;
-    private final UnsafeBuffer read;
+    private final MutableDirectBuffer read;
 
     LogScan(LogTail tail, int valueBytes) {
         this.tail = tail;
-        read = new UnsafeBuffer(ByteBuffer.allocateDirect(valueBytes));
+        read = Buffers.wrap(ByteBuffer.allocateDirect(valueBytes));
     }
 
     /** Reads records, wrapping around at the end, and returns the sum of their sizes. */

@@ -8,10 +8,11 @@ import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordDescriptor;
 import io.tidemark.log.format.Varint;
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +32,7 @@ public final class BatchBuilder {
     /** The varint of -1. */
     private static final long NULL_LENGTH = 1;
 
-    private final UnsafeBuffer buffer;
+    private final MutableDirectBuffer buffer;
     private final BatchChecksum checksum = new BatchChecksum();
     /** The same memory, as the target of copies from byte buffers. Its limit never changes. */
     private final ByteBuffer copyTarget;
@@ -73,7 +74,7 @@ public final class BatchBuilder {
         }
         final ByteBuffer whole = memory.duplicate();
         whole.clear();
-        buffer = new UnsafeBuffer(whole);
+        buffer = Buffers.wrap(whole);
         copyTarget = whole.duplicate();
         reset();
     }
@@ -233,7 +234,7 @@ public final class BatchBuilder {
 
     /** Writes the same bytes as {@link #appendAny}. A store may pass its fields' end, but not the size bound. */
     private void appendCommon(long timestamp, byte @Nullable [] key, byte[] value) {
-        final UnsafeBuffer target = buffer;
+        final MutableDirectBuffer target = buffer;
         final int delta = (int) (timestamp - baseTimestamp);
         // The attributes, which are 0, the timestamp delta, the offset delta and the key length.
         final int offsetAt = 1 + shortVarintSize(delta);

@@ -1,9 +1,9 @@
 package io.tidemark.log;
 
 import io.tidemark.log.format.Varint;
+import io.tidemark.log.memory.Buffers;
 import java.nio.charset.StandardCharsets;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * allocate. Not thread-safe, and valid only until its {@link RecordCursor} advances.
  */
 public final class HeaderCursor {
-    private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
+    private DirectBuffer buffer = Buffers.empty();
     private int left;
     private int next;
     private int keyOffset;

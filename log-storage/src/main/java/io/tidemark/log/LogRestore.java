@@ -8,6 +8,7 @@ import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.recovery.UnfinishedDirectory;
 import io.tidemark.log.remote.Home;
 import io.tidemark.log.remote.RemoteAccess;
@@ -30,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -278,7 +278,7 @@ final class LogRestore {
         if (endOffset == manifest.endOffset() && log.logEndOffset() < endOffset) {
             // Compaction has removed the last records, whose offsets must not be reused.
             final byte[] empty = LostBatch.encodeEmpty(endOffset - 1, endOffset, Math.max(0, epoch));
-            log.appendReplicated(new UnsafeBuffer(empty), 0, empty.length, Integer.MAX_VALUE);
+            log.appendReplicated(Buffers.wrap(empty), 0, empty.length, Integer.MAX_VALUE);
         }
         log.deleteRecordsBefore(Math.min(start, log.logEndOffset()));
         log.inheritTombstoneRemoval(Math.min(manifest.contents().compaction().removedBelow(), log.logEndOffset()));
@@ -321,7 +321,7 @@ final class LogRestore {
             final long from = log.logEndOffset();
             final byte[] lost = LostBatch.encode(
                     from, Math.min(nextOffset, from + Integer.MAX_VALUE), Math.max(0, log.latestEpoch()));
-            log.appendReplicated(new UnsafeBuffer(lost), 0, lost.length, Integer.MAX_VALUE);
+            log.appendReplicated(Buffers.wrap(lost), 0, lost.length, Integer.MAX_VALUE);
         }
     }
 

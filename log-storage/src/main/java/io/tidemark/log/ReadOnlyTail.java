@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.log.readonly.DirectoryReader;
@@ -12,7 +13,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Reads a {@link ReadOnlyLog} sequentially, with the results and exceptions of a {@link LogTail}. At the log end it
@@ -31,7 +31,7 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
     private final DirectoryReader reader;
     private final NanoClock clock;
     private final TransactionMarkers transactions = new TransactionMarkers();
-    private final DirectBuffer empty = new UnsafeBuffer(new byte[0]);
+    private final DirectBuffer empty = Buffers.empty();
     private DirectBuffer batches = empty;
     private int batchAt;
     private long limit;

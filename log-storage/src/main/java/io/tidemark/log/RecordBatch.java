@@ -9,8 +9,8 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.LostBatch;
+import io.tidemark.log.memory.Buffers;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A reusable view of one record batch in a buffer. {@link #wrap} checks the header and size, so accessors never read
@@ -20,7 +20,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 public final class RecordBatch {
     private final BatchChecksum checksum = new BatchChecksum();
     private final RecordCursor cursor = new RecordCursor();
-    private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
+    private DirectBuffer buffer = Buffers.empty();
     private int index;
     private int size;
 

@@ -8,10 +8,10 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RawMemory;
 import io.tidemark.log.format.RecordFields;
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteOrder;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +26,7 @@ public final class RecordCursor {
 
     private final RecordFields record = new RecordFields();
     private final HeaderCursor headers = new HeaderCursor();
-    private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
+    private DirectBuffer buffer = Buffers.empty();
     private long baseOffset;
     private int lastDelta;
     private long baseTimestamp;

@@ -1,10 +1,11 @@
 package io.tidemark.log;
 
 import io.tidemark.log.format.Varint;
+import io.tidemark.log.memory.Buffers;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
-import org.agrona.ExpandableArrayBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +16,7 @@ public final class RecordHeaders {
     /** Maximum number of bytes that the headers of one record may take: 1 MiB. */
     public static final int BYTES_MAX = 1 << 20;
 
-    private final ExpandableArrayBuffer bytes = new ExpandableArrayBuffer(64);
+    private final MutableDirectBuffer bytes = Buffers.expandable(64);
     private int length;
     private int count;
 

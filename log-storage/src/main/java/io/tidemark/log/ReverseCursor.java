@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.tail.BackwardSearch;
 import io.tidemark.log.tail.BatchSource;
@@ -10,7 +11,6 @@ import java.util.Optional;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.IntArrayList;
 import org.agrona.collections.Long2LongHashMap;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Reads a log from newer records to older ones; see {@link Log#cursorBefore}. It skips what a {@link LogTail} skips,
@@ -38,7 +38,7 @@ public final class ReverseCursor {
     /** Every record from here on was returned. */
     private long position;
 
-    private DirectBuffer batches = new UnsafeBuffer(new byte[0]);
+    private DirectBuffer batches = Buffers.empty();
     /** The indexes of the batches that are still needed. */
     private IntArrayList batchIndexes = new IntArrayList();
     /** The offsets at which the remaining passes over the current batch begin to copy. */

@@ -1,9 +1,10 @@
 package io.tidemark.log;
 
+import io.tidemark.log.memory.Buffers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -25,12 +26,12 @@ final class AllKinds {
     }
 
     /** Each round has one batch per codec and one transactional batch. */
-    static List<UnsafeBuffer> ours(int rounds) {
+    static List<MutableDirectBuffer> ours(int rounds) {
         return ours(rounds, Compression.values());
     }
 
-    static List<UnsafeBuffer> ours(int rounds, Compression... codecs) {
-        final List<UnsafeBuffer> batches = new ArrayList<>();
+    static List<MutableDirectBuffer> ours(int rounds, Compression... codecs) {
+        final List<MutableDirectBuffer> batches = new ArrayList<>();
         final BatchBuilder builder = new BatchBuilder(64 * 1024);
         int number = 0;
         for (int round = 0; round < rounds; round++) {
@@ -57,10 +58,10 @@ final class AllKinds {
         return batches;
     }
 
-    private static UnsafeBuffer built(BatchBuilder builder, long producer, int producerEpoch, int sequence) {
+    private static MutableDirectBuffer built(BatchBuilder builder, long producer, int producerEpoch, int sequence) {
         final byte[] bytes = new byte[builder.build(producer, (short) producerEpoch, sequence)];
         builder.buffer().getBytes(0, bytes);
-        return new UnsafeBuffer(bytes);
+        return Buffers.wrap(bytes);
     }
 
     /** The equivalent batches built by Kafka; the transactional producer starts at the given sequence. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -66,7 +67,7 @@ class BatchContentTest {
                 .add("trace", bytes("4711"))
                 .add(bytes("trace"), new byte[0])
                 .add("größe", null)
-                .add(bytes(""), new UnsafeBuffer(bytes("axb")), 1, 1);
+                .add(bytes(""), Buffers.wrap(bytes("axb")), 1, 1);
         final BatchBuilder builder = new BatchBuilder(1000);
         builder.append(50, bytes("k"), bytes("v"), ours);
         builder.append(40, null, null);
@@ -131,7 +132,7 @@ class BatchContentTest {
         }
         builder.build(12, (short) 3, -1);
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
-            final UnsafeBuffer theirs = new UnsafeBuffer(array(marker));
+            final MutableDirectBuffer theirs = Buffers.wrap(array(marker));
             log.append(theirs, 0, theirs.capacity(), 0);
             log.append(builder.buffer(), 0, builder.length(), 0);
             final List<String> seen = new ArrayList<>();
@@ -177,8 +178,8 @@ class BatchContentTest {
         kafka.setPartitionLeaderEpoch(5);
         try (LogStore store = new TestClock(123_456).store(directory);
                 Log log = store.openLog(new TopicPartition("log", 0), store.newId(), config)) {
-            for (final UnsafeBuffer memory :
-                    List.of(new UnsafeBuffer(given), new UnsafeBuffer(direct(given), 0, given.length))) {
+            for (final MutableDirectBuffer memory :
+                    List.of(Buffers.wrap(given), Buffers.wrap(direct(given), 0, given.length))) {
                 log.append(memory, 0, given.length, 5);
                 assertArrayEquals(built(builder), given);
             }
@@ -195,7 +196,7 @@ class BatchContentTest {
                 assertTrue(records.next());
                 assertEquals(123_456, records.timestamp());
                 // A batch already marked with append time is rejected: only the leader may set it.
-                final UnsafeBuffer stamped = new UnsafeBuffer(stored);
+                final MutableDirectBuffer stamped = Buffers.wrap(stored);
                 final InvalidBatchException rejected =
                         assertThrows(InvalidBatchException.class, () -> log.append(stamped, 0, stamped.capacity(), 5));
                 assertTrue(String.valueOf(rejected.getMessage()).contains("field=attributes"), rejected.getMessage());
@@ -307,7 +308,7 @@ class BatchContentTest {
                 bad[change[0]] = (byte) change[1];
                 final CRC32C crc = new CRC32C();
                 crc.update(bad, 21, bad.length - 21);
-                final UnsafeBuffer batch = new UnsafeBuffer(bad);
+                final MutableDirectBuffer batch = Buffers.wrap(bad);
                 batch.putInt(17, (int) crc.getValue(), ByteOrder.BIG_ENDIAN);
                 final InvalidBatchException rejected = assertThrows(
                         InvalidBatchException.class, () -> log.append(batch, 0, bad.length, 0), "byte " + change[0]);

@@ -7,13 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.format.Varint;
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -81,13 +82,13 @@ class BatchFormatTest {
     // D-03: flipping any byte causes a Tidemark exception or leaves the log unchanged.
     @Test
     void shouldRejectEveryFlippedByte(@TempDir Path directory) {
-        final UnsafeBuffer good = TestBatches.batch("one", "two", "three");
+        final MutableDirectBuffer good = TestBatches.batch("one", "two", "three");
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             for (int i = 8; i < good.capacity(); i++) {
                 final byte[] flipped = new byte[good.capacity()];
                 good.getBytes(0, flipped);
                 flipped[i] ^= 0x41;
-                final UnsafeBuffer bad = new UnsafeBuffer(flipped);
+                final MutableDirectBuffer bad = Buffers.wrap(flipped);
                 if (i < 12 || i >= 16) {
                     assertThrows(InvalidBatchException.class, () -> log.append(bad, 0, bad.capacity(), 0), "byte " + i);
                 }
@@ -101,7 +102,7 @@ class BatchFormatTest {
 
     @Test
     void shouldRejectABatchPastTheLimit(@TempDir Path directory) {
-        final UnsafeBuffer batch = TestBatches.batch("x".repeat(3000));
+        final MutableDirectBuffer batch = TestBatches.batch("x".repeat(3000));
         final int size = batch.capacity();
         final LogConfig exact =
                 LogConfig.builder().segmentBytes(size).batchBytesMax(size).build();
@@ -119,12 +120,12 @@ class BatchFormatTest {
     // The checksum accounts for the start offset of a direct buffer.
     @Test
     void shouldHonourWhereABufferBegins(@TempDir Path directory) {
-        final UnsafeBuffer batch = TestBatches.batch("direct");
+        final MutableDirectBuffer batch = TestBatches.batch("direct");
         final ByteBuffer direct = ByteBuffer.allocateDirect(1000);
-        final UnsafeBuffer shifted = new UnsafeBuffer(direct, 100, 800);
+        final MutableDirectBuffer shifted = Buffers.wrap(direct, 100, 800);
         shifted.putBytes(50, batch, 0, batch.capacity());
         final byte[] array = new byte[1000];
-        final UnsafeBuffer inArray = new UnsafeBuffer(array, 10, 900);
+        final MutableDirectBuffer inArray = Buffers.wrap(array, 10, 900);
         inArray.putBytes(3, batch, 0, batch.capacity());
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertEquals(0, log.append(shifted, 50, batch.capacity(), 0));
@@ -135,7 +136,7 @@ class BatchFormatTest {
 
     @Property
     void shouldReadBackEveryVarint(@ForAll int number, @ForAll long big) {
-        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[20]);
+        final MutableDirectBuffer buffer = Buffers.wrap(new byte[20]);
         final int intEnd = Varint.putInt(buffer, 0, number);
         assertEquals(Varint.sizeOf(number), intEnd);
         assertEquals(intEnd, Varint.lengthAt(buffer, 0, 20, Varint.INT_BYTES_MAX));
@@ -158,7 +159,7 @@ class BatchFormatTest {
             batch[61 + i] = hostile[i];
         }
         final RecordCursor cursor = new io.tidemark.log.RecordBatch()
-                .wrap(new UnsafeBuffer(batch), 0, length)
+                .wrap(Buffers.wrap(batch), 0, length)
                 .records();
         try {
             while (cursor.next()) {

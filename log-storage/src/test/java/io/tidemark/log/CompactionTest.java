@@ -14,6 +14,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -25,7 +26,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -329,11 +329,11 @@ class CompactionTest {
         final int size = 61 + packed.length;
         final ByteBuffer batch = ByteBuffer.allocate(size).put(bytes, 0, 61).put(packed);
         batch.putInt(BatchDescriptor.LENGTH, size - 12).putShort(BatchDescriptor.ATTRIBUTES, (short) 2);
-        batch.putInt(BatchDescriptor.CRC, new BatchChecksum().sum(new UnsafeBuffer(batch), 21, size - 21));
+        batch.putInt(BatchDescriptor.CRC, new BatchChecksum().sum(Buffers.wrap(batch), 21, size - 21));
         try (Log log = Log.openSingleWriter(
                 directory,
                 table.config.segmentBytes(1 << 20).batchBytesMax(size).build())) {
-            log.append(new UnsafeBuffer(batch), 0, size, 0);
+            log.append(Buffers.wrap(batch), 0, size, 0);
             log.compact();
             assertTrue(log.sizeBytes() > size);
             log.forEachBatch(

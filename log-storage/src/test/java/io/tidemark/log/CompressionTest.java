@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +18,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
@@ -110,7 +111,7 @@ class CompressionTest {
     void shouldWriteWhatKafkaReads(Compression compression) {
         final BatchBuilder builder = large(compression);
         final byte[] bytes = built(builder);
-        final RecordBatch batch = new RecordBatch().wrap(new UnsafeBuffer(bytes), 0, bytes.length);
+        final RecordBatch batch = new RecordBatch().wrap(Buffers.wrap(bytes), 0, bytes.length);
         assertEquals(compression, batch.compression());
         assertEquals(compression != Compression.NONE, bytes.length < 100_000, "length " + bytes.length);
         final List<String> plain =
@@ -136,7 +137,7 @@ class CompressionTest {
         assertEquals(300, expected.size());
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             // Appending as leader opens the batch and checks its records.
-            log.append(new UnsafeBuffer(bytes), 0, bytes.length, 0);
+            log.append(Buffers.wrap(bytes), 0, bytes.length, 0);
             log.forEachBatch(0, 300, batch -> {
                 assertEquals(compression, batch.compression());
                 assertEquals(expected, lines(batch));
@@ -216,7 +217,7 @@ class CompressionTest {
             for (int i = random.nextInt(3); i >= 0; i--) {
                 bad[61 + random.nextInt(bad.length - 61)] = (byte) random.nextInt(256);
             }
-            final UnsafeBuffer batch = new UnsafeBuffer(bad, 0, bad.length - random.nextInt(2) * random.nextInt(30));
+            final MutableDirectBuffer batch = Buffers.wrap(bad, 0, bad.length - random.nextInt(2) * random.nextInt(30));
             batch.putInt(8, batch.capacity() - 12, ByteOrder.BIG_ENDIAN);
             try {
                 final RecordCursor records =
@@ -242,7 +243,7 @@ class CompressionTest {
         batch.position(61);
         batch.putLong(0x82534e4150505900L).putInt(1).putInt(1).putInt(6);
         batch.put(new byte[] {(byte) 0x80, (byte) 0x80, (byte) 0x80, (byte) 0x80, 4, 0});
-        final RecordBatch view = new RecordBatch().wrap(new UnsafeBuffer(bytes), 0, bytes.length);
+        final RecordBatch view = new RecordBatch().wrap(Buffers.wrap(bytes), 0, bytes.length);
         final InvalidBatchException rejected = assertThrows(InvalidBatchException.class, view::records);
         assertTrue(
                 String.valueOf(rejected.getMessage()).contains("field=records, codec=snappy"), rejected.getMessage());
@@ -254,7 +255,7 @@ class CompressionTest {
     void shouldRejectACompressedBatchWithWrongRecords(Compression compression) {
         final BatchBuilder builder = large(compression);
         final byte[] bytes = built(builder);
-        final UnsafeBuffer batch = new UnsafeBuffer(bytes);
+        final MutableDirectBuffer batch = Buffers.wrap(bytes);
         batch.putLong(35, 77, ByteOrder.BIG_ENDIAN);
         final CRC32C crc = new CRC32C();
         crc.update(bytes, 21, bytes.length - 21);

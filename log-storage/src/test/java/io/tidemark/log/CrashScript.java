@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.SystemEpochClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,7 +137,7 @@ final class CrashScript {
     private void append(int epoch, String value) {
         final long offset = log().logEndOffset();
         inFlight = List.of(offset + "@" + epoch + "=" + value);
-        final UnsafeBuffer batch = TestBatches.batch(record -> timeOf(value), value);
+        final MutableDirectBuffer batch = TestBatches.batch(record -> timeOf(value), value);
         assertEquals(offset, log().append(batch, 0, batch.capacity(), epoch));
         appendedAll();
     }
@@ -151,7 +151,7 @@ final class CrashScript {
             values[i] = value();
             inFlight.add(offset + i + "@" + epoch + "=" + values[i]);
         }
-        final UnsafeBuffer batch =
+        final MutableDirectBuffer batch =
                 TestBatches.replicated(offset, epoch, TestBatches.batch(record -> timeOf(values[record]), values));
         assertEquals(offset + records, TestBatches.appendReplicated(log(), batch));
         appendedAll();

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,7 +57,7 @@ class DecompressedMemoryTest {
         }
 
         private static long append(Log log, ExpandingBatch batch) throws IOException {
-            final UnsafeBuffer bytes = batch.build();
+            final MutableDirectBuffer bytes = batch.build();
             return log.append(bytes, 0, bytes.capacity(), 0);
         }
 
@@ -113,7 +113,7 @@ class DecompressedMemoryTest {
         }
 
         private static void keepsNothingPerLog(Path directory) throws IOException {
-            final UnsafeBuffer batch =
+            final MutableDirectBuffer batch =
                     new ExpandingBatch(Framing.GZIP).add(1, 1, 600_000, 0).build();
             try (LogStore store = LogStore.open(
                     directory, LogStoreConfig.builder().reserveBytes(0).build())) {
@@ -126,7 +126,7 @@ class DecompressedMemoryTest {
         }
 
         private static void repeatsAFailedAllocation() throws IOException {
-            final UnsafeBuffer bytes = new ExpandingBatch(Framing.GZIP)
+            final MutableDirectBuffer bytes = new ExpandingBatch(Framing.GZIP)
                     .add(1, 1, 1, 0)
                     .add(1, 2, 24 << 20, 0)
                     .build();

@@ -25,7 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,7 +121,7 @@ class DurabilityTest {
             fileSystem.heal();
             log.holdAppends();
             for (int i = 20; i < 60; i++) {
-                final UnsafeBuffer next = batch(value(i));
+                final MutableDirectBuffer next = batch(value(i));
                 assertEquals(i, log.append(next, 0, next.capacity(), 3));
             }
             assertTrue(log.logEndOffset() > 20 && log.logEndOffset() < 60, "end=" + log.logEndOffset());

@@ -4,6 +4,7 @@ import com.github.luben.zstd.ZstdOutputStream;
 import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.Varint;
+import io.tidemark.log.memory.Buffers;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -12,7 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyOutputStream;
 
@@ -38,7 +39,7 @@ final class ExpandingBatch {
     private final Framing framing;
     private final ByteArrayOutputStream packed = new ByteArrayOutputStream();
     private final OutputStream out;
-    private final UnsafeBuffer number = new UnsafeBuffer(new byte[Varint.LONG_BYTES_MAX]);
+    private final MutableDirectBuffer number = Buffers.wrap(new byte[Varint.LONG_BYTES_MAX]);
     private int count;
     private int bytes;
 
@@ -65,7 +66,7 @@ final class ExpandingBatch {
         @Override
         public void write(byte[] from, int index, int length) throws IOException {
             final byte[] block = Snappy.compress(Arrays.copyOfRange(from, index, index + length));
-            final int first = Varint.lengthAt(new UnsafeBuffer(block), 0, block.length, Varint.INT_BYTES_MAX);
+            final int first = Varint.lengthAt(Buffers.wrap(block), 0, block.length, Varint.INT_BYTES_MAX);
             packed.write(block, first, block.length - first);
         }
     }
@@ -117,7 +118,7 @@ final class ExpandingBatch {
         return bytes;
     }
 
-    UnsafeBuffer build() throws IOException {
+    MutableDirectBuffer build() throws IOException {
         out.close();
         final ByteArrayOutputStream records = new ByteArrayOutputStream();
         for (int left = framing == Framing.BARE_SNAPPY ? bytes : 0; left > 0; left >>>= 7) {
@@ -128,12 +129,12 @@ final class ExpandingBatch {
     }
 
     /** Puts a header before records whose timestamps count from 0. */
-    static UnsafeBuffer batchOf(Compression compression, int count, byte[] records) {
+    static MutableDirectBuffer batchOf(Compression compression, int count, byte[] records) {
         final ByteBuffer batch = ByteBuffer.allocate(BatchDescriptor.HEADER_LENGTH + records.length);
         batch.putLong(0).putInt(batch.capacity() - 12).putInt(0).put((byte) 2).putInt(0);
         batch.putShort((short) compression.id()).putInt(count - 1).putLong(0).putLong(count - 1);
         batch.putLong(-1).putShort((short) -1).putInt(-1).putInt(count).put(records);
-        final UnsafeBuffer bytes = new UnsafeBuffer(batch);
+        final MutableDirectBuffer bytes = Buffers.wrap(batch);
         batch.putInt(BatchDescriptor.CRC, new BatchChecksum().sum(bytes, 21, batch.capacity() - 21));
         return bytes;
     }

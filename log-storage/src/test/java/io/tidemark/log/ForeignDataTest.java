@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -166,7 +166,7 @@ class ForeignDataTest {
                             log.read(from, 10).toString(), reader.read(from, 10).toString());
                 }
             }
-            TestBatches.appendReplicated(log, new UnsafeBuffer(marker(10, 2, 0).array()));
+            TestBatches.appendReplicated(log, Buffers.wrap(marker(10, 2, 0).array()));
             assertEquals(List.of(), offsets(log, 9));
             log.truncateTo(10);
             assertEquals(List.of(9L), offsets(log, 9));

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -70,7 +70,7 @@ class FormatDocumentTest {
             final Log log = store.openLog(ORDERS, TOPIC, config);
             int epoch = -1;
             int number = 0;
-            for (final UnsafeBuffer batch : AllKinds.ours(ROUNDS)) {
+            for (final MutableDirectBuffer batch : AllKinds.ours(ROUNDS)) {
                 if (number++ % 20 == 0) {
                     epoch += 2;
                     epochs.add(epoch + " " + log.logEndOffset());

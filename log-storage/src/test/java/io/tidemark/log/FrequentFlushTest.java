@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,7 +72,7 @@ class FrequentFlushTest {
             for (int i = 0; i < 3000; i++) {
                 final String value = (i + ",").repeat(random.nextInt(1 << random.nextInt(11)));
                 final long timestamp = i;
-                final UnsafeBuffer batch = TestBatches.batch(record -> timestamp, value);
+                final MutableDirectBuffer batch = TestBatches.batch(record -> timestamp, value);
                 log.append(batch, 0, batch.capacity(), 0);
                 assertEquals(timestamp, log.maxTimestamp(), "seed=1");
                 expected.add(i + "@0=" + value);

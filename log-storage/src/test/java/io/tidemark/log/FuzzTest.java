@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.segment.IndexMemory;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.TimeIndex;
@@ -22,7 +23,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,14 +81,14 @@ class FuzzTest {
     @Test
     void shouldMeetHostileBatchesWithItsOwnException() {
         final SplittableRandom random = random();
-        final List<UnsafeBuffer> good = AllKinds.ours(1);
+        final List<MutableDirectBuffer> good = AllKinds.ours(1);
         final RecordBatch view = new RecordBatch();
         int accepted = 0;
         int rejected = 0;
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             for (int run = 0; run < 3000 * RUNS; run++) {
                 final byte[] bad = mutated(good.get(random.nextInt(good.size())).byteArray(), random);
-                final UnsafeBuffer buffer = new UnsafeBuffer(bad);
+                final MutableDirectBuffer buffer = Buffers.wrap(bad);
                 if (bad.length > 61) {
                     if (random.nextInt(4) > 0) {
                         buffer.putInt(8, bad.length - 12, ByteOrder.BIG_ENDIAN);
@@ -123,7 +124,7 @@ class FuzzTest {
         assertTrue(accepted > 10 && rejected > 500, "accepted=" + accepted + ", rejected=" + rejected);
     }
 
-    private static void walk(RecordBatch view, UnsafeBuffer buffer) {
+    private static void walk(RecordBatch view, MutableDirectBuffer buffer) {
         try {
             final RecordCursor records = view.wrap(buffer, 0, buffer.capacity()).records();
             while (records.next()) {
@@ -197,7 +198,7 @@ class FuzzTest {
         final List<String> kept;
         try (Log log = Log.openSingleWriter(good, SMALL)) {
             int number = 0;
-            for (final UnsafeBuffer batch : AllKinds.ours(3)) {
+            for (final MutableDirectBuffer batch : AllKinds.ours(3)) {
                 log.append(batch, 0, batch.capacity(), number++ / 8);
             }
             all = KafkaLogs.lines(log);

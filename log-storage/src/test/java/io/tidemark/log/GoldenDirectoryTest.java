@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,9 +15,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.junit.jupiter.api.Tag;
@@ -76,7 +77,7 @@ class GoldenDirectoryTest {
     private static void writeOurs(Path store, Compression... codecs) {
         try (Log log = Log.openSingleWriter(store, SMALL)) {
             int number = 0;
-            for (final UnsafeBuffer batch : AllKinds.ours(ROUNDS, codecs)) {
+            for (final MutableDirectBuffer batch : AllKinds.ours(ROUNDS, codecs)) {
                 log.append(batch, 0, batch.capacity(), number++ / 8);
             }
         }
@@ -144,7 +145,7 @@ class GoldenDirectoryTest {
             final ProducerTable producers = new ProducerTable();
             final BatchBuilder builder = new BatchBuilder(1000);
             int number = 0;
-            for (final UnsafeBuffer batch : AllKinds.ours(ROUNDS, Compression.NONE, Compression.NONE)) {
+            for (final MutableDirectBuffer batch : AllKinds.ours(ROUNDS, Compression.NONE, Compression.NONE)) {
                 producers.append(log, batch, number / 4);
                 builder.reset();
                 builder.append(1_700_000_000_000L + number, null, new byte[] {1});
@@ -153,7 +154,7 @@ class GoldenDirectoryTest {
                 final int sequence = (Integer.MAX_VALUE - 9 + 2 * number) & Integer.MAX_VALUE;
                 final byte[] bytes = new byte[builder.build(5, (short) 1, sequence)];
                 builder.buffer().getBytes(0, bytes);
-                producers.append(log, new UnsafeBuffer(bytes), number++ / 4);
+                producers.append(log, Buffers.wrap(bytes), number++ / 4);
                 store.maintain();
             }
             log.deleteRecordsBefore(7);

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -209,7 +209,7 @@ class InPlaceReadTest {
 
         public static void main(String[] args) throws Exception {
             System.setProperty(DirectBuffer.DISABLE_BOUNDS_CHECKS_PROP_NAME, args[1]);
-            assertEquals(!Boolean.parseBoolean(args[1]), UnsafeBuffer.SHOULD_BOUNDS_CHECK);
+            assertEquals(!Boolean.parseBoolean(args[1]), MutableDirectBuffer.SHOULD_BOUNDS_CHECK);
             useStaleCursor(Path.of(args[0], "stale"));
             closeFromAnotherThread(Path.of(args[0], "closed"), true);
             closeFromAnotherThread(Path.of(args[0], "abandoned"), false);

@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.watchdog.TestSeed;
 import java.nio.ByteOrder;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +26,7 @@ class InterleavedTransactionsTest {
     private static final int BATCHES = 60_000;
 
     private final BatchBuilder builder = new BatchBuilder(1024);
-    private final List<UnsafeBuffer> batches = new ArrayList<>();
+    private final List<MutableDirectBuffer> batches = new ArrayList<>();
     private final TreeSet<Long> committed = new TreeSet<>();
     private final Map<Long, List<Long>> open = new HashMap<>();
     private long scanned;
@@ -58,7 +59,7 @@ class InterleavedTransactionsTest {
                     scanned++;
                     return isLast.test(ahead.wrap(bytes, 0, bytes.capacity()));
                 });
-        for (UnsafeBuffer bytes : batches) {
+        for (MutableDirectBuffer bytes : batches) {
             if (!batch.wrap(bytes, 0, bytes.capacity()).isControl()) {
                 assertEquals(!committed.contains(batch.baseOffset()), markers.isAborted(source, 0, batch));
             }
@@ -92,7 +93,7 @@ class InterleavedTransactionsTest {
 
     private long append(Log log) {
         long offset = log.append(builder.buffer(), 0, builder.length(), 0);
-        UnsafeBuffer bytes = new UnsafeBuffer(new byte[builder.length()]);
+        MutableDirectBuffer bytes = Buffers.wrap(new byte[builder.length()]);
         bytes.putBytes(0, builder.buffer(), 0, builder.length());
         bytes.putLong(0, offset, ByteOrder.BIG_ENDIAN);
         batches.add(bytes);

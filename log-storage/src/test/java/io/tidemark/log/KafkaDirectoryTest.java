@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 import org.apache.kafka.storage.internals.log.OffsetIndex;
@@ -53,7 +53,7 @@ class KafkaDirectoryTest {
     }
 
     private static void appendAll(Log log, int epoch) {
-        for (final UnsafeBuffer batch : AllKinds.ours(ROUNDS)) {
+        for (final MutableDirectBuffer batch : AllKinds.ours(ROUNDS)) {
             log.append(batch, 0, batch.capacity(), epoch);
         }
     }
@@ -271,7 +271,7 @@ class KafkaDirectoryTest {
 
     private static void change(Log log, int epoch, Random random) {
         log.truncateTo(between(log.logStartOffset(), log.logEndOffset(), random));
-        for (final UnsafeBuffer batch : AllKinds.ours(1 + random.nextInt(ROUNDS))) {
+        for (final MutableDirectBuffer batch : AllKinds.ours(1 + random.nextInt(ROUNDS))) {
             log.append(batch, 0, batch.capacity(), epoch);
         }
         log.maintain();

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,18 +113,18 @@ class LargeBatchTest {
         final SplittableRandom random = new SplittableRandom(1);
         final LogConfig config =
                 LogConfig.builder().segmentBytes(4 << 20).timestampType(type).build();
-        final List<UnsafeBuffer> sources = List.of(
-                new UnsafeBuffer(new byte[1 << 20], 7, 600_000),
-                new UnsafeBuffer(ByteBuffer.allocateDirect(1 << 20), 9, 600_000));
+        final List<MutableDirectBuffer> sources = List.of(
+                Buffers.wrap(new byte[1 << 20], 7, 600_000),
+                Buffers.wrap(ByteBuffer.allocateDirect(1 << 20), 9, 600_000));
         final List<String> expected = new ArrayList<>();
         try (Log log = Log.openShared(directory, config)) {
             for (int i = 0; i < 600; i++) {
                 final String value = (1000 + i + ",").repeat(random.nextInt(1 << random.nextInt(i % 9 == 0 ? 17 : 14)));
-                final UnsafeBuffer batch = TestBatches.batch(value);
-                final UnsafeBuffer source = sources.get(random.nextInt(2));
+                final MutableDirectBuffer batch = TestBatches.batch(value);
+                final MutableDirectBuffer source = sources.get(random.nextInt(2));
                 source.putBytes(i, batch.byteArray());
                 log.append(source, i, batch.capacity(), 3);
-                assertEquals(batch, new UnsafeBuffer(source, i, batch.capacity()));
+                assertEquals(batch, Buffers.wrap(source, i, batch.capacity()));
                 expected.add(i + "@3=" + value);
             }
         }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,7 +100,7 @@ class LogArgumentsTest {
     @Test
     void shouldKeepABatchValid() {
         final BatchBuilder batch = new BatchBuilder(1024);
-        final UnsafeBuffer source = new UnsafeBuffer(new byte[8]);
+        final MutableDirectBuffer source = Buffers.wrap(new byte[8]);
         rejected(
                 IllegalArgumentException.class,
                 () -> new BatchBuilder(ByteBuffer.allocateDirect(1024).asReadOnlyBuffer()),

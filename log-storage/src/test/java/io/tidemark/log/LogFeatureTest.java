@@ -15,6 +15,7 @@ import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,26 +66,26 @@ class LogFeatureTest {
         return store.openLog(PARTITION, TOPIC, LogConfig.defaults());
     }
 
-    private static UnsafeBuffer records(long producerId, boolean isTransactional) {
+    private static MutableDirectBuffer records(long producerId, boolean isTransactional) {
         final BatchBuilder batch = new BatchBuilder(256).transactional(isTransactional);
         batch.append(1, null, new byte[6]);
         batch.build(producerId, (short) 0, 0);
         return copyOf(batch);
     }
 
-    private static UnsafeBuffer marker(long producerId) {
+    private static MutableDirectBuffer marker(long producerId) {
         final BatchBuilder batch = new BatchBuilder(TransactionMarker.BATCH_BYTES_MAX);
         new TransactionMarker(producerId, (short) 0, false, 1, 0).build(batch, 1);
         return copyOf(batch);
     }
 
-    private static UnsafeBuffer copyOf(BatchBuilder batch) {
+    private static MutableDirectBuffer copyOf(BatchBuilder batch) {
         final byte[] bytes = new byte[batch.length()];
         batch.buffer().getBytes(0, bytes);
-        return new UnsafeBuffer(bytes);
+        return Buffers.wrap(bytes);
     }
 
-    private static long append(Log log, UnsafeBuffer batch) {
+    private static long append(Log log, MutableDirectBuffer batch) {
         return log.append(batch, 0, batch.capacity(), 0);
     }
 
@@ -152,7 +153,7 @@ class LogFeatureTest {
     @ParameterizedTest
     @ValueSource(strings = {"leader", "follower", "marker"})
     void shouldListTransactionsDurablyBeforeTheFirstBatchAndOnlyOnce(String kind) throws IOException {
-        final UnsafeBuffer batch = kind.equals("marker") ? marker(PRODUCER) : records(PRODUCER, true);
+        final MutableDirectBuffer batch = kind.equals("marker") ? marker(PRODUCER) : records(PRODUCER, true);
         final Consumer<Log> append = kind.equals("follower")
                 ? log -> TestBatches.appendReplicated(log, TestBatches.replicated(log.logEndOffset(), 0, batch))
                 : log -> append(log, batch);

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,7 +108,7 @@ class LogModelTest {
         if (random.nextBoolean()) {
             assertEquals(entry.baseOffset(), TestBatches.append(log, epoch, texts));
         } else {
-            final UnsafeBuffer batch = TestBatches.replicated(entry.baseOffset(), epoch, texts);
+            final MutableDirectBuffer batch = TestBatches.replicated(entry.baseOffset(), epoch, texts);
             assertEquals(entry.nextOffset(), TestBatches.appendReplicated(log, batch));
         }
         model.add(entry);

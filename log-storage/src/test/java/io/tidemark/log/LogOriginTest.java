@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -251,7 +251,7 @@ class LogOriginTest {
                 root.resolve("data"),
                 SMALL.toBuilder().cleanupPolicy(CleanupPolicy.COMPACT).build())) {
             final byte[] empty = LostBatch.encodeEmpty(0, 5, 0);
-            log.appendReplicated(new UnsafeBuffer(empty), 0, empty.length, 0);
+            log.appendReplicated(Buffers.wrap(empty), 0, empty.length, 0);
             append(log, 1);
             run("cp -r data copy");
         }

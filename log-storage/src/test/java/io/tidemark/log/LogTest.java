@@ -15,7 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -278,13 +278,13 @@ class LogTest {
     void shouldRejectReplicatedBatchesThatDoNotContinueTheLog() {
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             appendReplicated(log, replicated(10, 2, "a", "b"));
-            final UnsafeBuffer below = replicated(11, 2, "c");
-            final UnsafeBuffer older = replicated(12, 1, "c");
-            final UnsafeBuffer above = replicated(12, 5, "c");
+            final MutableDirectBuffer below = replicated(11, 2, "c");
+            final MutableDirectBuffer older = replicated(12, 1, "c");
+            final MutableDirectBuffer above = replicated(12, 5, "c");
             assertThrows(InvalidBatchException.class, () -> log.appendReplicated(below, 0, below.capacity(), 9));
             assertThrows(InvalidBatchException.class, () -> log.appendReplicated(older, 0, older.capacity(), 9));
             assertThrows(InvalidBatchException.class, () -> log.appendReplicated(above, 0, above.capacity(), 4));
-            final UnsafeBuffer broken = replicated(12, 2, "c");
+            final MutableDirectBuffer broken = replicated(12, 2, "c");
             broken.putByte(broken.capacity() - 2, (byte) 1);
             assertThrows(CorruptBatchException.class, () -> log.appendReplicated(broken, 0, broken.capacity(), 9));
             assertEquals(List.of("10@2=a", "11@2=b"), records(log, 0));

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.memory.Buffers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,7 +21,7 @@ class LostRecordsTest {
 
     private static void lose(Log log, int count) {
         final byte[] batch = LostBatch.encode(log.logEndOffset(), log.logEndOffset() + count, 0);
-        log.appendReplicated(new UnsafeBuffer(batch), 0, batch.length, 0);
+        log.appendReplicated(Buffers.wrap(batch), 0, batch.length, 0);
     }
 
     /** Loses the first, the last and some other offsets. */

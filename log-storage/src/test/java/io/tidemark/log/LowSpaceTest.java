@@ -9,9 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.memory.Buffers;
 import java.nio.file.Path;
 import java.util.UUID;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -171,7 +172,7 @@ class LowSpaceTest {
         final BatchBuilder batch = new BatchBuilder(200_000);
         batch.append(1, null, new byte[100_000]);
         final int length = batch.build(-1, (short) -1, -1);
-        final UnsafeBuffer replicated = new UnsafeBuffer(new byte[length]);
+        final MutableDirectBuffer replicated = Buffers.wrap(new byte[length]);
         replicated.putBytes(0, batch.buffer(), 0, length);
         replicated.putInt(BatchDescriptor.LEADER_EPOCH, 0);
         try (LogStore store = open(RESERVE)) {

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /** A log and a plain list of what it must hold. */
 final class ModelledLog implements AutoCloseable {
@@ -35,7 +35,7 @@ final class ModelledLog implements AutoCloseable {
             return 1000 + 4 * number + number * 37 % 60;
         }
 
-        UnsafeBuffer encoded() {
+        MutableDirectBuffer encoded() {
             return TestBatches.batch(this::timeOf, values.toArray(new String[0]));
         }
 
@@ -103,14 +103,14 @@ final class ModelledLog implements AutoCloseable {
     }
 
     private void lead(Batch batch) {
-        final UnsafeBuffer bytes = batch.encoded();
+        final MutableDirectBuffer bytes = batch.encoded();
         assertEquals(endOffset, log.append(bytes, 0, bytes.capacity(), epoch), what);
         add(batch);
     }
 
     void follow(int count, int gap) {
         final Batch batch = new Batch(endOffset + gap, epoch, values(count));
-        final UnsafeBuffer bytes = TestBatches.replicated(batch.baseOffset(), epoch, batch.encoded());
+        final MutableDirectBuffer bytes = TestBatches.replicated(batch.baseOffset(), epoch, batch.encoded());
         assertEquals(batch.endOffset(), TestBatches.appendReplicated(log, bytes), what);
         add(batch);
     }

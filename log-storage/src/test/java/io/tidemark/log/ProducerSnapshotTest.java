@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +22,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -107,7 +107,7 @@ class ProducerSnapshotTest {
         final int length = builder.build(producerId, (short) 3, (int) (sequence % WRAP));
         final byte[] bytes = new byte[length];
         builder.buffer().getBytes(0, bytes);
-        final long base = log.append(new UnsafeBuffer(bytes), 0, length, leaderEpoch);
+        final long base = log.append(Buffers.wrap(bytes), 0, length, leaderEpoch);
         if (log.producers().isWantedAt(base)) {
             leave(base);
         }

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /** Holds the last five batches of each idempotent producer, like a broker. */
 final class ProducerTable implements ProducerHandler {
@@ -29,7 +29,7 @@ final class ProducerTable implements ProducerHandler {
     }
 
     /** Appends like a broker, scheduling a snapshot at each roll. */
-    void append(Log log, UnsafeBuffer batch, int leaderEpoch) {
+    void append(Log log, MutableDirectBuffer batch, int leaderEpoch) {
         final long base = log.append(batch, 0, batch.capacity(), leaderEpoch);
         if (log.producers().isWantedAt(base)) {
             leave(log, base);

@@ -5,7 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.format.BatchDescriptor;
-import org.agrona.concurrent.UnsafeBuffer;
+import io.tidemark.log.memory.Buffers;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 
 class RecordBatchViewTest {
@@ -13,7 +14,7 @@ class RecordBatchViewTest {
     void shouldShowHeaderChangesMadeAfterWrapping() {
         final BatchBuilder builder = new BatchBuilder(256);
         builder.append(1, null, new byte[10]);
-        final UnsafeBuffer bytes = new UnsafeBuffer(new byte[builder.build(-1, (short) -1, -1)]);
+        final MutableDirectBuffer bytes = Buffers.wrap(new byte[builder.build(-1, (short) -1, -1)]);
         bytes.putBytes(0, builder.buffer(), 0, bytes.capacity());
         final RecordBatch batch = new RecordBatch().wrap(bytes, 0, bytes.capacity());
 

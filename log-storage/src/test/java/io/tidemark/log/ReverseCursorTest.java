@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.tail.OpenLogBatches;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -20,7 +21,6 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -159,7 +159,7 @@ class ReverseCursorTest {
         try (Log log = Log.openSingleWriter(root, SMALL);
                 ReadOnlyLog readOnly = openReadOnly()) {
             append(log, 1);
-            TestBatches.appendReplicated(log, new UnsafeBuffer(LostBatch.encode(1, 5, 0)));
+            TestBatches.appendReplicated(log, Buffers.wrap(LostBatch.encode(1, 5, 0)));
             append(log, 1);
             for (final ReverseCursor cursor : List.of(log.cursorBefore(6), readOnly.cursorBefore(6))) {
                 assertEquals(5, next(cursor));

@@ -7,6 +7,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.store.StoreSalvage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The files of a small standalone log whose records are all flushed: several segments, batches of one and several
@@ -131,7 +131,7 @@ final class SampleLog {
                 builder.append(1000 + count, key.getBytes(ISO_8859_1), value);
             }
             final int length = builder.build(-1, (short) -1, -1);
-            log.append(new UnsafeBuffer(builder.buffer(), 0, length), 0, length, epoch);
+            log.append(Buffers.wrap(builder.buffer(), 0, length), 0, length, epoch);
         }
     }
 

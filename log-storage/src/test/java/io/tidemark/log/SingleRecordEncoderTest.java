@@ -2,9 +2,9 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.write.SingleRecordEncoder;
 import java.util.Arrays;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -20,8 +20,8 @@ class SingleRecordEncoderTest {
                 builder.reset();
                 builder.append(total, key, value);
                 assertEquals(
-                        new UnsafeBuffer(builder.buffer(), 0, builder.build(-1, (short) -1, -1)),
-                        new UnsafeBuffer(encoder.buffer(), 0, encoder.encode(total, key, value)),
+                        Buffers.wrap(builder.buffer(), 0, builder.build(-1, (short) -1, -1)),
+                        Buffers.wrap(encoder.buffer(), 0, encoder.encode(total, key, value)),
                         "total=" + total + ", keyLength=" + keyLength);
             }
         }

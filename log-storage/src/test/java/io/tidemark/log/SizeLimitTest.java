@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.agrona.concurrent.EpochClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -245,7 +245,7 @@ class SizeLimitTest {
         leader.forEachBatch(0, 5, batch -> {
             final byte[] copy = new byte[batch.sizeInBytes()];
             batch.buffer().getBytes(batch.index(), copy);
-            follower.appendReplicated(new UnsafeBuffer(copy), 0, copy.length, 0);
+            follower.appendReplicated(Buffers.wrap(copy), 0, copy.length, 0);
         });
         assertEquals(5, follower.logEndOffset());
     }

@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ class StreamedBatchTest {
     @TempDir(factory = MemoryDisk.class)
     Path directory;
 
-    private static RecordBatch view(UnsafeBuffer batch) {
+    private static RecordBatch view(MutableDirectBuffer batch) {
         return new RecordBatch().wrap(batch, 0, batch.capacity());
     }
 
@@ -77,11 +77,11 @@ class StreamedBatchTest {
         return lines;
     }
 
-    private List<String> compacted(String name, int batchBytesMax, UnsafeBuffer... batches) {
+    private List<String> compacted(String name, int batchBytesMax, MutableDirectBuffer... batches) {
         final List<String> lines = new ArrayList<>();
         try (Log log = Log.openSingleWriter(
                 directory.resolve(name), config.batchBytesMax(batchBytesMax).build())) {
-            for (final UnsafeBuffer batch : batches) {
+            for (final MutableDirectBuffer batch : batches) {
                 log.append(batch, 0, batch.capacity(), 0);
             }
             log.compact();
@@ -111,9 +111,9 @@ class StreamedBatchTest {
             final int field = random.nextInt(3);
             built.add(field == 0 ? 1 + large : 1, random.nextInt(50), field == 1 ? large : -1, field == 2 ? large : 0);
         }
-        final UnsafeBuffer batch = built.build();
+        final MutableDirectBuffer batch = built.build();
         final byte[] records = view(batch).recordBytes();
-        final UnsafeBuffer plain = ExpandingBatch.batchOf(Compression.NONE, built.count(), records);
+        final MutableDirectBuffer plain = ExpandingBatch.batchOf(Compression.NONE, built.count(), records);
 
         assertEquals(built.decompressedBytes(), records.length);
         assertEquals(lines(view(plain).records()), lines(view(batch).streamRecords()), "seed=" + seed);
@@ -145,7 +145,7 @@ class StreamedBatchTest {
             first.add(size, 1, 1, 0).add(size, 2, WINDOW, 0);
             second.add(size, 2, 1, 0);
         }
-        final UnsafeBuffer plain = ExpandingBatch.batchOf(
+        final MutableDirectBuffer plain = ExpandingBatch.batchOf(
                 Compression.NONE, sizes.length, view(second.build()).recordBytes());
 
         final List<String> offsets = compacted("keys", 16 << 20, first.build(), plain).stream()
@@ -187,8 +187,8 @@ class StreamedBatchTest {
             final byte[] bad = Arrays.copyOf(good, good.length + (run % 10 == 0 ? random.nextInt(-30, 3) : 0));
             final int at = random.nextInt(14);
             bad[random.nextBoolean() ? at : bad.length - 1 - 2 * at] = (byte) random.nextInt(-2, 6);
-            final UnsafeBuffer plain = ExpandingBatch.batchOf(Compression.NONE, 2, bad);
-            final UnsafeBuffer packed = ExpandingBatch.batchOf(Compression.ZSTD, 2, Zstd.compress(bad, 1));
+            final MutableDirectBuffer plain = ExpandingBatch.batchOf(Compression.NONE, 2, bad);
+            final MutableDirectBuffer packed = ExpandingBatch.batchOf(Compression.ZSTD, 2, Zstd.compress(bad, 1));
             final boolean isValid =
                     BatchValidator.checkRecords(plain, 0, plain.capacity(), new RecordFields()) == BatchDefect.NONE;
             assertEquals(isValid, isAccepted(packed), "seed=" + seed + ", run=" + run);
@@ -197,7 +197,7 @@ class StreamedBatchTest {
         assertTrue(rejected > 50 && rejected < 190, "rejected=" + rejected);
     }
 
-    private static boolean isAccepted(UnsafeBuffer batch) {
+    private static boolean isAccepted(MutableDirectBuffer batch) {
         try {
             return SharedRecordStreams.check(batch, 0, batch.capacity(), false) == BatchDefect.NONE;
         } catch (final InvalidBatchException e) {
@@ -236,7 +236,7 @@ class StreamedBatchTest {
             block.put((byte) 0xff).putInt(random.nextInt(distance / 2, distance + 1));
         }
         final byte[] packed = Arrays.copyOf(block.array(), block.position());
-        final UnsafeBuffer batch = ExpandingBatch.batchOf(Compression.SNAPPY, 1, packed);
+        final MutableDirectBuffer batch = ExpandingBatch.batchOf(Compression.SNAPPY, 1, packed);
 
         assertArrayEquals(Snappy.uncompress(packed), view(batch).recordBytes());
         try (Decompressor small = new Decompressor()) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,7 +98,7 @@ class TailCursorTest {
     private void store(Log log, long base, long producer, int sequence) {
         final byte[] batch = new byte[builder.build(producer, (short) (producer < 0 ? -1 : 0), sequence)];
         builder.buffer().getBytes(0, batch);
-        TestBatches.appendReplicated(log, TestBatches.replicated(base, 0, new UnsafeBuffer(batch)));
+        TestBatches.appendReplicated(log, TestBatches.replicated(base, 0, Buffers.wrap(batch)));
     }
 
     private String appendRecord(long offset) {

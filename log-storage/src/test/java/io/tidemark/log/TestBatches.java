@@ -1,22 +1,23 @@
 package io.tidemark.log;
 
+import io.tidemark.log.memory.Buffers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntToLongFunction;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /** Builds batches for tests and reads them back. */
 final class TestBatches {
     private TestBatches() {}
 
     /** A batch whose records hold these texts, all of the same time. */
-    static UnsafeBuffer batch(String... values) {
+    static MutableDirectBuffer batch(String... values) {
         return batch(i -> 1000L, values);
     }
 
     /** A batch whose records hold these texts, the record of each number at a time of its own. */
-    static UnsafeBuffer batch(IntToLongFunction times, String... values) {
+    static MutableDirectBuffer batch(IntToLongFunction times, String... values) {
         int capacity = 61;
         for (final String value : values) {
             capacity += (int) BatchBuilder.sizeBound(-1, 4 * value.length());
@@ -28,27 +29,27 @@ final class TestBatches {
         final int length = builder.build(-1, (short) -1, -1);
         final byte[] bytes = new byte[length];
         builder.buffer().getBytes(0, bytes);
-        return new UnsafeBuffer(bytes);
+        return Buffers.wrap(bytes);
     }
 
     /** The same batch as a follower gets it. */
-    static UnsafeBuffer replicated(long baseOffset, int epoch, String... values) {
+    static MutableDirectBuffer replicated(long baseOffset, int epoch, String... values) {
         return replicated(baseOffset, epoch, batch(values));
     }
 
     /** Sets the offset and epoch, as a leader does. */
-    static UnsafeBuffer replicated(long baseOffset, int epoch, UnsafeBuffer batch) {
+    static MutableDirectBuffer replicated(long baseOffset, int epoch, MutableDirectBuffer batch) {
         batch.putLong(0, baseOffset, java.nio.ByteOrder.BIG_ENDIAN);
         batch.putInt(12, epoch, java.nio.ByteOrder.BIG_ENDIAN);
         return batch;
     }
 
     static long append(Log log, int epoch, String... values) {
-        final UnsafeBuffer batch = batch(values);
+        final MutableDirectBuffer batch = batch(values);
         return log.append(batch, 0, batch.capacity(), epoch);
     }
 
-    static long appendReplicated(Log log, UnsafeBuffer batch) {
+    static long appendReplicated(Log log, MutableDirectBuffer batch) {
         return log.appendReplicated(batch, 0, batch.capacity(), Integer.MAX_VALUE);
     }
 

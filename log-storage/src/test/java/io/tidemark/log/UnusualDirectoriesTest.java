@@ -25,9 +25,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +45,7 @@ class UnusualDirectoriesTest {
     @TempDir(factory = MemoryDisk.class)
     Path directory;
 
-    private static byte[] bytes(UnsafeBuffer batch) {
+    private static byte[] bytes(MutableDirectBuffer batch) {
         final byte[] bytes = new byte[batch.capacity()];
         batch.getBytes(0, bytes);
         return bytes;

@@ -1,13 +1,13 @@
 package io.tidemark.client;
 
 import io.tidemark.log.RecordHeaders;
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -360,7 +360,7 @@ public interface Producer extends AutoCloseable {
      */
     default void sendBuffer(String topic, DirectBuffer value, int index, int length, OffsetCallback callback) {
         Objects.checkFromIndexSize(index, length, value.capacity());
-        sendBuffer(topic, null, new UnsafeBuffer(value, index, length), callback);
+        sendBuffer(topic, null, Buffers.wrap(value, index, length), callback);
     }
 
     /**
@@ -377,7 +377,7 @@ public interface Producer extends AutoCloseable {
     default void sendBuffer(
             String topic, int partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
         Objects.checkFromIndexSize(index, length, value.capacity());
-        sendBuffer(topic, partition, null, new UnsafeBuffer(value, index, length), callback);
+        sendBuffer(topic, partition, null, Buffers.wrap(value, index, length), callback);
     }
 
     private static byte @Nullable [] copy(@Nullable ByteBuffer buffer) {

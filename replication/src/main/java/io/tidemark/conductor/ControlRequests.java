@@ -13,6 +13,7 @@ import io.tidemark.coordination.spi.EnsembleText;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionId;
@@ -45,7 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,7 +119,7 @@ final class ControlRequests {
     private final RejectedTopics rejectedTopics = new RejectedTopics();
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
-    private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
+    private final MutableDirectBuffer buffer = Buffers.empty();
 
     /** Whether the current request has reached the controller or the broker's metadata. */
     private boolean isChangingState;

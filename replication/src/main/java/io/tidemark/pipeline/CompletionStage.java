@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,7 +139,7 @@ final class CompletionStage {
                 && (source.connection().isInProcess() || source.peerVersion() >= RecordError.SINCE_VERSION)) {
             encodeProduce(event.correlationId, code, -1, -1, message);
             source.connection()
-                    .send(writer.buffer(), 0, writer.length(), new UnsafeBuffer(recordErrors), 0, recordErrors.length);
+                    .send(writer.buffer(), 0, writer.length(), Buffers.wrap(recordErrors), 0, recordErrors.length);
             source.onSent();
         } else if (event.type == EventType.PRODUCE) {
             replyProduce(source, event.correlationId, code, -1, -1, message);
@@ -306,7 +306,7 @@ final class CompletionStage {
         if (bytes.length == 0) {
             target.closeAfterReply();
         } else {
-            target.send(new UnsafeBuffer(bytes), 0, bytes.length);
+            target.send(Buffers.wrap(bytes), 0, bytes.length);
         }
     }
 

@@ -1,10 +1,10 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +33,6 @@ final class MaxTimestamp {
         CRC32C crc = new CRC32C();
         crc.update(bytes, CHECKSUMMED_FROM, bytes.length - CHECKSUMMED_FROM);
         header.putInt(CRC_INDEX, (int) crc.getValue());
-        return new UnsafeBuffer(bytes);
+        return Buffers.wrap(bytes);
     }
 }

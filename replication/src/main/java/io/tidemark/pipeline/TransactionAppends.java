@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TransactionMarker;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.TransactionTable;
@@ -11,8 +12,8 @@ import io.tidemark.wire.ErrorCode;
 import java.nio.ByteOrder;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.EpochClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -130,7 +131,7 @@ final class TransactionAppends {
         marker.build(builder, Math.max(0, wallClock.time()));
         event.marker = marker;
         // The checksum covers neither field.
-        UnsafeBuffer placed = new UnsafeBuffer(builder.buffer(), 0, builder.length());
+        MutableDirectBuffer placed = Buffers.wrap(builder.buffer(), 0, builder.length());
         placed.putLong(BASE_OFFSET_INDEX, endOffset, ByteOrder.BIG_ENDIAN);
         placed.putInt(LEADER_EPOCH_INDEX, leaderEpoch, ByteOrder.BIG_ENDIAN);
         return placed;

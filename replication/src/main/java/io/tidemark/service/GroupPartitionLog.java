@@ -9,6 +9,7 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TransactionMarker;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LedReplica;
 import io.tidemark.wire.ErrorCode;
@@ -17,8 +18,8 @@ import io.tidemark.wire.TransactionRef;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.EpochClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -154,7 +155,7 @@ final class GroupPartitionLog implements IdLog {
             }
             batch.transactional(!transaction.isNone()).build(transaction.producerId(), transaction.epoch(), -1);
             // The checksum covers neither field.
-            UnsafeBuffer placed = new UnsafeBuffer(batch.buffer(), 0, batch.length());
+            MutableDirectBuffer placed = Buffers.wrap(batch.buffer(), 0, batch.length());
             placed.putLong(BASE_OFFSET_INDEX, replica.logEndOffset(), ByteOrder.BIG_ENDIAN);
             placed.putInt(LEADER_EPOCH_INDEX, replica.leaderEpoch(), ByteOrder.BIG_ENDIAN);
             String failure = replica.append(batch.buffer(), batch.length());

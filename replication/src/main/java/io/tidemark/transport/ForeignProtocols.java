@@ -1,10 +1,10 @@
 package io.tidemark.transport;
 
 import io.netty.buffer.ByteBuf;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.WireFormatException;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Recognizes HTTP by the first four bytes of a connection, which are not a valid frame length. Other protocols get no
@@ -31,7 +31,7 @@ final class ForeignProtocols {
             final byte[] reply = ("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: "
                             + body.length() + "\r\nConnection: close\r\n\r\n" + body)
                     .getBytes(StandardCharsets.US_ASCII);
-            out.copy(new UnsafeBuffer(reply), 0, reply.length);
+            out.copy(Buffers.wrap(reply), 0, reply.length);
             out.flush();
             throw new WireFormatException(
                     "frame length out of range, because the peer sent HTTP; the status page is at http.listen");

@@ -1,9 +1,9 @@
 package io.tidemark.transport;
 
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * place. Buffer index {@code i} is index {@code i + buffer().wrapAdjustment()} of either.
  */
 public final class Frame {
-    private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
+    private DirectBuffer buffer = Buffers.empty();
     private int headerIndex;
     private int headerLength;
     private int payloadLength;
@@ -39,7 +39,7 @@ public final class Frame {
     public Frame copy() {
         byte[] bytes = new byte[headerLength + payloadLength];
         buffer.getBytes(headerIndex, bytes);
-        return new Frame().wrap(new UnsafeBuffer(bytes), 0, headerLength, payloadLength);
+        return new Frame().wrap(Buffers.wrap(bytes), 0, headerLength, payloadLength);
     }
 
     /** Returns the underlying buffer, which may also hold other frames. */

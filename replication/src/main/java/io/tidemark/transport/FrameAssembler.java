@@ -1,8 +1,9 @@
 package io.tidemark.transport;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.WireFormatException;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Splits a connection's byte stream into frames. Complete frames are delivered in place; a frame that spans reads is
@@ -24,7 +25,7 @@ final class FrameAssembler {
     private final Framing framing;
     private final FrameSink sink;
     private final Frame frame = new Frame();
-    private final UnsafeBuffer gather = new UnsafeBuffer(new byte[0]);
+    private final MutableDirectBuffer gather = Buffers.empty();
     private int frameLengthMax;
     private int gathered;
 
@@ -132,7 +133,7 @@ final class FrameAssembler {
         gather.getBytes(0, taken);
         gathered = 0;
         shrink();
-        return new UnsafeBuffer(taken);
+        return Buffers.wrap(taken);
     }
 
     private int completeGathered(DirectBuffer chunk, int from, int limit) {

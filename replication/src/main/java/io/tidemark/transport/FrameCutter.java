@@ -1,9 +1,9 @@
 package io.tidemark.transport;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** The simulator's entry point to the frame assembler: splits a byte stream into frames. */
 public final class FrameCutter {
@@ -24,7 +24,7 @@ public final class FrameCutter {
     }
 
     public void onBytes(byte[] bytes) {
-        assembler.onBytes(new UnsafeBuffer(bytes), 0, bytes.length);
+        assembler.onBytes(Buffers.wrap(bytes), 0, bytes.length);
     }
 
     /** Delivers the frames buffered while the receiver was paused. */

@@ -2,6 +2,7 @@ package io.tidemark.transport;
 
 import io.netty.util.concurrent.Future;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,7 +222,7 @@ final class NamedConnection implements Connection {
         if (chosen == null && firstFrame == null && isOpen()) {
             final byte[] copy = new byte[length];
             header.getBytes(index, copy);
-            firstFrame = new UnsafeBuffer(copy);
+            firstFrame = Buffers.wrap(copy);
             attempts.forEach(attempt -> attempt.socket.send(header, index, length));
         } else {
             socket().send(header, index, length);

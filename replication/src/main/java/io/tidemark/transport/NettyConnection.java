@@ -8,6 +8,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.WireFormatException;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +51,7 @@ final class NettyConnection implements RawConnection, FrameSink {
     private final ReceiveAllocator receive;
     private final ReplyBuffers.Holder replyHolder;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
-    private final UnsafeBuffer decrypted = new UnsafeBuffer();
+    private final MutableDirectBuffer decrypted = Buffers.empty();
     private Framing framing = Framing.NATIVE;
     private FrameAssembler assembler;
     private @Nullable TlsSession tls;
@@ -130,7 +131,7 @@ final class NettyConnection implements RawConnection, FrameSink {
                 transport.report(ConnectionProblem.TLS_REQUIRED, "peer=" + remoteAddress);
             }
             open();
-            assembler.onBytes(new UnsafeBuffer(earlier), 0, earlier.length);
+            assembler.onBytes(Buffers.wrap(earlier), 0, earlier.length);
         } else if (transport.tls().acceptsTls()) {
             // The guard limits the time for the handshake.
             startTls(transport.tls().newServerEngine(), 0);
@@ -138,7 +139,7 @@ final class NettyConnection implements RawConnection, FrameSink {
         } else {
             transport.report(ConnectionProblem.TLS_NOT_ENABLED, "peer=" + remoteAddress);
             final byte[] reply = TLS_NOT_ENABLED.getBytes(StandardCharsets.US_ASCII);
-            sendBuffer.copy(new UnsafeBuffer(reply), 0, reply.length);
+            sendBuffer.copy(Buffers.wrap(reply), 0, reply.length);
             sendBuffer.flush();
             close();
         }

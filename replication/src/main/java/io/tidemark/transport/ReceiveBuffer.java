@@ -2,8 +2,9 @@ package io.tidemark.transport;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.tidemark.log.memory.Buffers;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * The read buffer shared by all connections of a transport. Each read is handled before the next, so reads allocate
@@ -13,11 +14,11 @@ final class ReceiveBuffer {
     static final int CAPACITY = 256 * 1024;
 
     private final ByteBuf bytes;
-    private final UnsafeBuffer view;
+    private final MutableDirectBuffer view;
 
     ReceiveBuffer(ByteBufAllocator allocator) {
         bytes = allocator.directBuffer(CAPACITY, CAPACITY);
-        view = new UnsafeBuffer(bytes.nioBuffer(0, CAPACITY));
+        view = Buffers.wrap(bytes.nioBuffer(0, CAPACITY));
     }
 
     /** Returns a view with the same indices as Netty's buffer. */

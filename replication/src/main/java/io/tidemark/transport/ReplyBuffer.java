@@ -2,7 +2,8 @@ package io.tidemark.transport;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import org.agrona.concurrent.UnsafeBuffer;
+import io.tidemark.log.memory.Buffers;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * The private read buffer of a connection that receives large replies. A partial frame stays in it and the next read
@@ -22,12 +23,12 @@ final class ReplyBuffer {
     static final int FRAME_BYTES_MIN = 64 * 1024;
 
     private final ByteBuf bytes;
-    private final UnsafeBuffer view;
+    private final MutableDirectBuffer view;
     private int kept;
 
     ReplyBuffer(ByteBufAllocator allocator, int capacity) {
         bytes = allocator.directBuffer(capacity, capacity);
-        view = new UnsafeBuffer(bytes.nioBuffer(0, capacity));
+        view = Buffers.wrap(bytes.nioBuffer(0, capacity));
     }
 
     int capacity() {

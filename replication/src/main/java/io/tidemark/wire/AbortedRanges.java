@@ -1,10 +1,11 @@
 package io.tidemark.wire;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.ConsumeReplyEncoder;
 import java.util.Comparator;
 import java.util.stream.IntStream;
-import org.agrona.ExpandableArrayBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * The ranges of offsets in a consume reply in which a producer's transactional batches are aborted, in the order of
@@ -15,7 +16,7 @@ public final class AbortedRanges {
     private static final int END_OFFSET = 2 * Long.BYTES;
     private static final int BYTES = 3 * Long.BYTES;
 
-    private final ExpandableArrayBuffer bytes = new ExpandableArrayBuffer(0);
+    private final MutableDirectBuffer bytes = Buffers.expandable(0);
     private int size;
 
     /** The reply's message must not have been read. */

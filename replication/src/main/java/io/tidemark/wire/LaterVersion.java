@@ -2,10 +2,11 @@ package io.tidemark.wire;
 
 import static io.tidemark.wire.FrameDescriptor.BYTE_ORDER;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import java.util.SplittableRandom;
 import org.agrona.DirectBuffer;
-import org.agrona.ExpandableArrayBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Rewrites messages as a later schema version might, with random bytes after each block and at the end. The simulator
@@ -16,7 +17,7 @@ public final class LaterVersion {
 
     private final DirectBuffer source;
     private final SplittableRandom random;
-    private final ExpandableArrayBuffer target = new ExpandableArrayBuffer();
+    private final MutableDirectBuffer target = Buffers.expandable(128);
     private int from;
     private int to;
 

@@ -1,5 +1,6 @@
 package io.tidemark.wire;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.sbe.AdminReplyEncoder;
 import io.tidemark.wire.sbe.AdminRequestEncoder;
 import io.tidemark.wire.sbe.BarrierReplyEncoder;
@@ -35,7 +36,6 @@ import io.tidemark.wire.sbe.UpdateStatesReplyEncoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestEncoder;
 import io.tidemark.wire.sbe.WitnessReplyEncoder;
 import io.tidemark.wire.sbe.WitnessRequestEncoder;
-import org.agrona.ExpandableArrayBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.sbe.MessageEncoderFlyweight;
 
@@ -47,7 +47,7 @@ import org.agrona.sbe.MessageEncoderFlyweight;
  * message overwrites them. Allocation-free in steady state; not thread-safe.
  */
 public final class MessageWriter {
-    private final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(512);
+    private final MutableDirectBuffer buffer = Buffers.expandable(512);
     private final MessageHeaderEncoder messageHeader = new MessageHeaderEncoder();
     private final HelloEncoder hello = new HelloEncoder();
     private final HelloReplyEncoder helloReply = new HelloReplyEncoder();

@@ -2,11 +2,12 @@ package io.tidemark.wire;
 
 import static io.tidemark.wire.FrameDescriptor.BYTE_ORDER;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import io.tidemark.wire.sbe.WitnessReplyDecoder;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /** Adapts the top-level error code of an encoded reply to an older peer. */
 public final class ReplyCodes {
@@ -28,7 +29,7 @@ public final class ReplyCodes {
         if (known == code) {
             return reply;
         }
-        UnsafeBuffer copy = new UnsafeBuffer(new byte[index + length]);
+        MutableDirectBuffer copy = Buffers.wrap(new byte[index + length]);
         copy.putBytes(index, reply, index, length);
         copy.putShort(codeIndex, known, BYTE_ORDER);
         return copy;

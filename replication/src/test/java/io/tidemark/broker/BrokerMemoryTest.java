@@ -11,13 +11,13 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.TimestampType;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +46,7 @@ class BrokerMemoryTest {
         builder.reset();
         builder.append(timestamp, null, new byte[1]);
         builder.build(producerId, (short) 0, 0);
-        return new UnsafeBuffer(builder.buffer(), 0, builder.length());
+        return Buffers.wrap(builder.buffer(), 0, builder.length());
     }
 
     @Test

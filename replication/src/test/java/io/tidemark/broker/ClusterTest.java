@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
@@ -19,7 +20,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -308,7 +309,7 @@ class ClusterTest {
         int length = builder.build(-1, (short) -1, -1);
         byte[] bytes = new byte[length];
         builder.buffer().getBytes(0, bytes);
-        UnsafeBuffer batch = new UnsafeBuffer(bytes);
+        MutableDirectBuffer batch = Buffers.wrap(bytes);
         RawClient.Produced[] last = new RawClient.Produced[1];
         Cluster.await("acknowledged", () -> {
             int leader = cluster.state("orders", partition).leader().broker();

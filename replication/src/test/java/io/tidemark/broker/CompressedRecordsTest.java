@@ -16,6 +16,7 @@ import io.tidemark.log.Compression;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordHeaders;
 import io.tidemark.log.TimestampType;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.ErrorCode;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -30,7 +31,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,7 +51,7 @@ class CompressedRecordsTest {
 
     private static RecordBatch firstBatch(Path directory) throws IOException {
         byte[] stored = Files.readAllBytes(directory.resolve("orders-0").resolve("00000000000000000000.log"));
-        return new RecordBatch().wrap(new UnsafeBuffer(stored), 0, stored.length);
+        return new RecordBatch().wrap(Buffers.wrap(stored), 0, stored.length);
     }
 
     private static List<ConsumedRecord> read(Client client, int count) {
@@ -131,16 +132,16 @@ class CompressedRecordsTest {
         }
     }
 
-    private static UnsafeBuffer built(Compression compression, byte[] value) {
+    private static MutableDirectBuffer built(Compression compression, byte[] value) {
         BatchBuilder builder = new BatchBuilder(value.length + 200).compression(compression);
         builder.append(1, null, value);
         byte[] copy = new byte[builder.build(-1, (short) -1, -1)];
         builder.buffer().getBytes(0, copy);
-        return new UnsafeBuffer(copy);
+        return Buffers.wrap(copy);
     }
 
     /** Recomputes the checksum after the batch was modified. */
-    private static UnsafeBuffer summed(UnsafeBuffer batch) {
+    private static MutableDirectBuffer summed(MutableDirectBuffer batch) {
         java.util.zip.CRC32C checksum = new java.util.zip.CRC32C();
         checksum.update(batch.byteArray(), 21, batch.capacity() - 21);
         batch.putInt(17, (int) checksum.getValue(), java.nio.ByteOrder.BIG_ENDIAN);
@@ -162,13 +163,13 @@ class CompressedRecordsTest {
             try (RawClient raw = new RawClient(broker.address())) {
                 for (Compression codec :
                         List.of(Compression.GZIP, Compression.SNAPPY, Compression.LZ4, Compression.ZSTD)) {
-                    UnsafeBuffer garbage = built(codec, new byte[1000]);
+                    MutableDirectBuffer garbage = built(codec, new byte[1000]);
                     garbage.setMemory(61, garbage.capacity() - 61, (byte) 0x7f);
                     RawClient.Produced rejected = raw.produce(topicId, 0, 1, summed(garbage));
                     assertEquals(ErrorCode.INVALID_REQUEST, rejected.code(), codec + ": " + rejected.message());
                     assertTrue(rejected.message().contains("decompress"), codec + ": " + rejected.message());
                 }
-                UnsafeBuffer bomb = built(Compression.ZSTD, new byte[Compression.DECOMPRESSED_BYTES_MAX + 1]);
+                MutableDirectBuffer bomb = built(Compression.ZSTD, new byte[Compression.DECOMPRESSED_BYTES_MAX + 1]);
                 assertTrue(bomb.capacity() < 1 << 20, "bytes=" + bomb.capacity());
                 RawClient.Produced rejected = raw.produce(topicId, 0, 1, bomb);
                 assertEquals(ErrorCode.INVALID_REQUEST, rejected.code(), rejected.message());

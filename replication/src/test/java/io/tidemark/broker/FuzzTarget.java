@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.wire.FrameDescriptor;
@@ -25,7 +26,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Sends raw frames to broker 1 of a cluster of two, which is the controller and the leader. */
@@ -126,7 +126,7 @@ final class FuzzTarget implements AutoCloseable {
         byte[] header = new byte[Integer.reverseBytes(in.readInt())];
         in.readFully(header);
         in.skipNBytes((long) length - Integer.BYTES - header.length);
-        DirectBuffer reply = new UnsafeBuffer(header);
+        DirectBuffer reply = Buffers.wrap(header);
         replies.merge(FrameDescriptor.templateId(reply, 0), header, (a, b) -> a.length >= b.length ? a : b);
         return reply;
     }

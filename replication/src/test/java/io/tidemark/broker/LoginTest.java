@@ -14,6 +14,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.Producer;
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.SecretLeaks;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Replica;
 import io.tidemark.security.ScramCredentialsFile;
 import io.tidemark.security.SecurityConfig;
@@ -36,7 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CompletionException;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -134,7 +135,7 @@ class LoginTest {
                             .lane(startsLogin ? 1 : 0)
                             .brokerId(2)
                             .clusterId("");
-                    UnsafeBuffer bytes = call(socket, writer);
+                    MutableDirectBuffer bytes = call(socket, writer);
                     var reply = new MessageReader().helloReply(bytes, 0, bytes.capacity());
                     assertEquals(ErrorCode.AUTHENTICATION_FAILED, ErrorCode.of(reply.code()));
                     // A probe would take any other incarnation as evidence of a death.
@@ -274,15 +275,15 @@ class LoginTest {
         byte[] first = "n,,n=app,r=x".getBytes(StandardCharsets.UTF_8);
         MessageWriter writer = new MessageWriter();
         writer.loginRequest().mechanism("SCRAM-SHA-256").putToken(first, 0, first.length);
-        UnsafeBuffer reply = call(socket, writer);
+        MutableDirectBuffer reply = call(socket, writer);
         assertEquals(
                 0, new MessageReader().loginReply(reply, 0, reply.capacity()).code());
     }
 
-    private static UnsafeBuffer call(Socket socket, MessageWriter request) throws IOException {
+    private static MutableDirectBuffer call(Socket socket, MessageWriter request) throws IOException {
         socket.getOutputStream().write(FrameMutator.frame(request.copy(), new byte[0]));
         DataInputStream input = new DataInputStream(socket.getInputStream());
         input.skipNBytes(Integer.BYTES);
-        return new UnsafeBuffer(input.readNBytes(Integer.reverseBytes(input.readInt())));
+        return Buffers.wrap(input.readNBytes(Integer.reverseBytes(input.readInt())));
     }
 }

@@ -6,6 +6,7 @@ import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
@@ -32,7 +33,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Speaks the wire protocol with one broker, one request at a time. Owned by the test's thread. */
@@ -67,7 +68,7 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                 .incarnation(incarnation)
                 .controllerEpoch(controllerEpoch)
                 .clusterId(clusterId);
-        UnsafeBuffer reply = call();
+        MutableDirectBuffer reply = call();
         ErrorCode code =
                 ErrorCode.of(reader.helloReply(reply, 0, reply.capacity()).code());
         if (code != ErrorCode.NONE) {
@@ -88,7 +89,7 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                                 AdminSettings.MIN_ISR, Integer.toString(minIsr)),
                         List.of())
                 .encode(writer, ++correlationId);
-        UnsafeBuffer reply = call();
+        MutableDirectBuffer reply = call();
         AdminReply decoded = AdminReply.decode(reader.adminReply(reply, 0, reply.capacity()));
         return new Created(decoded.code(), decoded.topicId(), decoded.message());
     }
@@ -98,7 +99,7 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                 .correlationId(++correlationId)
                 .previousProducerId(-1)
                 .previousEpoch((short) -1);
-        UnsafeBuffer reply = call();
+        MutableDirectBuffer reply = call();
         var decoder = reader.initProducerIdReply(reply, 0, reply.capacity());
         if (ErrorCode.of(decoder.code()) != ErrorCode.NONE) {
             throw new AssertionError("no producer id: code=" + ErrorCode.of(decoder.code()));
@@ -119,7 +120,7 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                 .timeoutMs(5000);
         connection.send(writer.buffer(), 0, writer.length(), batch, 0, batch.capacity());
         connection.flush();
-        UnsafeBuffer reply = receive();
+        MutableDirectBuffer reply = receive();
         var decoder = reader.produceReply(reply, 0, reply.capacity());
         return new Produced(ErrorCode.of(decoder.code()), decoder.baseOffset(), decoder.message());
     }
@@ -137,11 +138,11 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                 .maxBytes(1 << 20)
                 .maxWaitMs(100)
                 .lastFetchedEpoch(-1);
-        UnsafeBuffer reply = call();
+        MutableDirectBuffer reply = call();
         var decoder = reader.consumeReply(reply, 0, reply.capacity());
         List<String> values = new ArrayList<>();
         long nextOffset = offset;
-        UnsafeBuffer batches = new UnsafeBuffer(payload);
+        MutableDirectBuffer batches = Buffers.wrap(payload);
         RecordBatch batch = new RecordBatch();
         for (int index = 0; index < payload.length; index += batch.sizeInBytes()) {
             batch.wrap(batches, index, payload.length - index);
@@ -179,13 +180,13 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                 .putTopicJson(topicJson, 0, topicJson.length)
                 .putStateJson(stateJson, 0, stateJson.length);
         request.deletedCount(0);
-        UnsafeBuffer reply = call();
+        MutableDirectBuffer reply = call();
         return ErrorCode.of(reader.updateStatesReply(reply, 0, reply.capacity()).code());
     }
 
     Map<String, Long> describe() {
         writer.describeBrokerRequest().correlationId(++correlationId);
-        UnsafeBuffer reply = call();
+        MutableDirectBuffer reply = call();
         Map<String, Long> counters = new TreeMap<>();
         for (var counter :
                 reader.describeBrokerReply(reply, 0, reply.capacity()).counters()) {
@@ -194,15 +195,15 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
         return counters;
     }
 
-    private UnsafeBuffer call() {
+    private MutableDirectBuffer call() {
         connection.send(writer.buffer(), 0, writer.length());
         connection.flush();
         return receive();
     }
 
-    private UnsafeBuffer receive() {
+    private MutableDirectBuffer receive() {
         waitFor(() -> !frames.isEmpty());
-        return new UnsafeBuffer(frames.remove());
+        return Buffers.wrap(frames.remove());
     }
 
     private void waitFor(java.util.function.BooleanSupplier condition) {

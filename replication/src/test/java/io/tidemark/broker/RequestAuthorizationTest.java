@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.SampleRequests.Sample;
 import io.tidemark.client.Client;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -42,7 +43,6 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -215,7 +215,7 @@ class RequestAuthorizationTest {
         policy = (principal, right, type, name) -> true;
         Sample read = everyRequest().get("ConsumeRequest");
         new ConsumeRequestEncoder()
-                .wrap(new UnsafeBuffer(read.header()), MessageHeaderEncoder.ENCODED_LENGTH)
+                .wrap(Buffers.wrap(read.header()), MessageHeaderEncoder.ENCODED_LENGTH)
                 .fetchOffset(1)
                 .maxWaitMs(60_000);
         try (SampleConnection client = client("guest")) {
@@ -233,13 +233,13 @@ class RequestAuthorizationTest {
         Map<String, Sample> requests = everyRequest();
         requests.values()
                 .forEach(request -> new MessageHeaderEncoder()
-                        .wrap(new UnsafeBuffer(request.header()), 0)
+                        .wrap(Buffers.wrap(request.header()), 0)
                         .version(0));
         Map.of("ConsumeRequest", 2, "ProduceRequest", Integer.BYTES).forEach((name, addedBytes) -> {
             Sample request = requests.get(name);
             byte[] header = Arrays.copyOf(request.header(), request.header().length - addedBytes);
             new MessageHeaderEncoder()
-                    .wrap(new UnsafeBuffer(header), 0)
+                    .wrap(Buffers.wrap(header), 0)
                     .blockLength(header.length - MessageHeaderEncoder.ENCODED_LENGTH);
             requests.put(name, new Sample(Role.CLIENT, header, request.payload()));
         });
@@ -267,7 +267,7 @@ class RequestAuthorizationTest {
         }
         Map<String, Sample> requests = new TreeMap<>();
         for (Sample sample : samples.all()) {
-            DirectBuffer header = new UnsafeBuffer(sample.header());
+            DirectBuffer header = Buffers.wrap(sample.header());
             String type = types.get(FrameDescriptor.templateId(header, 0));
             requests.put(type, sample);
             if (type.equals("AdminRequest")) {

@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 
 import io.tidemark.broker.SampleRequests.Sample;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.TlsEngines;
 import io.tidemark.transport.Connection;
@@ -14,7 +15,6 @@ import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Sends sample requests, including the Hello, over a connection with given TLS settings. */
@@ -43,10 +43,10 @@ final class SampleConnection implements AutoCloseable, ConnectionHandler {
 
     void send(Sample request) {
         connection.send(
-                new UnsafeBuffer(request.header()),
+                Buffers.wrap(request.header()),
                 0,
                 request.header().length,
-                new UnsafeBuffer(request.payload()),
+                Buffers.wrap(request.payload()),
                 0,
                 request.payload().length);
         connection.flush();
@@ -65,7 +65,7 @@ final class SampleConnection implements AutoCloseable, ConnectionHandler {
     public void onFrame(Connection from, Frame frame) {
         byte[] header = new byte[frame.headerLength()];
         frame.buffer().getBytes(frame.headerIndex(), header);
-        replies.add(new UnsafeBuffer(header));
+        replies.add(Buffers.wrap(header));
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -233,7 +233,7 @@ class TopicDeletionTest {
         int length = builder.build(-1, (short) -1, -1);
         byte[] bytes = new byte[length];
         builder.buffer().getBytes(0, bytes);
-        return client.produce(topicId, 0, -1, new UnsafeBuffer(bytes));
+        return client.produce(topicId, 0, -1, Buffers.wrap(bytes));
     }
 
     // Clients see an unknown topic within seconds, not after the delivery timeout.

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.FuzzTarget.Until;
 import io.tidemark.broker.SampleRequests.Sample;
 import io.tidemark.client.internal.agent.MetadataReplyAccess;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
@@ -26,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.sbe.MessageDecoderFlyweight;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -159,7 +160,7 @@ class WireFuzzTest {
     void shouldDecodeOrRejectMutationsOfEveryMessageType() throws ReflectiveOperationException {
         Map<Integer, byte[]> messages = new TreeMap<>();
         for (Sample sample : samples.all()) {
-            messages.put(FrameDescriptor.templateId(new UnsafeBuffer(sample.header()), 0), sample.header());
+            messages.put(FrameDescriptor.templateId(Buffers.wrap(sample.header()), 0), sample.header());
             send(Until.REPLIED, samples.hello(sample.role()).frame(), sample.frame());
             // A login is valid only before the Hello.
             send(Until.CLOSED, sample.frame());
@@ -184,7 +185,7 @@ class WireFuzzTest {
     }
 
     private boolean decode(Method method, byte[] message) {
-        UnsafeBuffer buffer = new UnsafeBuffer(message);
+        MutableDirectBuffer buffer = Buffers.wrap(message);
         try {
             Object decoder = method.invoke(reader, buffer, 0, message.length);
             // The generated toString reads every field and group.

@@ -16,6 +16,7 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.EnsembleText;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicConfig;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
@@ -50,7 +51,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -113,7 +114,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         Objects.requireNonNull(asked.get(new Replica(2, 7))).accept(true);
 
         byte[] reply = replies.get(0);
-        WitnessReplyDecoder decoder = reader.witnessReply(new UnsafeBuffer(reply), 0, reply.length);
+        WitnessReplyDecoder decoder = reader.witnessReply(Buffers.wrap(reply), 0, reply.length);
         assertEquals(9, decoder.correlationId());
         assertEquals(2, decoder.brokerId());
         assertEquals(7, decoder.incarnation());
@@ -234,7 +235,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         encodeStates(5, "{\"leader\":".getBytes(StandardCharsets.UTF_8));
         requests.handle(CONNECTION, UpdateStatesRequestEncoder.TEMPLATE_ID, writer.copy());
 
-        UnsafeBuffer reply = last();
+        MutableDirectBuffer reply = last();
         assertEquals(
                 ErrorCode.INVALID_REQUEST,
                 ErrorCode.of(
@@ -247,7 +248,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         writer.describeBrokerRequest().correlationId(9);
         requests.handle(CONNECTION, DescribeBrokerRequestEncoder.TEMPLATE_ID, writer.copy());
 
-        UnsafeBuffer bytes = last();
+        MutableDirectBuffer bytes = last();
         var reply = reader.describeBrokerReply(bytes, 0, bytes.capacity());
         assertEquals(1, reply.brokerId());
         assertEquals(12, reply.incarnation());
@@ -366,7 +367,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     private AdminReply send(AdminCommand command) {
         command.encode(writer, 7);
         requests.handle(CONNECTION, AdminRequestEncoder.TEMPLATE_ID, writer.copy());
-        UnsafeBuffer reply = last();
+        MutableDirectBuffer reply = last();
         AdminReplyDecoder decoder = reader.adminReply(reply, 0, reply.capacity());
         assertEquals(7, decoder.correlationId());
         return AdminReply.decode(decoder);
@@ -378,14 +379,14 @@ class ControlRequestsTest implements ControlRequests.Host {
                 .previousProducerId(previousId)
                 .previousEpoch(previousEpoch);
         requests.handle(CONNECTION, InitProducerIdRequestEncoder.TEMPLATE_ID, writer.copy());
-        UnsafeBuffer reply = last();
+        MutableDirectBuffer reply = last();
         return reader.initProducerIdReply(reply, 0, reply.capacity());
     }
 
     private UpdateStatesReplyDecoder updateStates(long controllerEpoch) {
         encodeStates(controllerEpoch, MetadataJson.encode(partition().state()));
         requests.handle(CONNECTION, UpdateStatesRequestEncoder.TEMPLATE_ID, writer.copy());
-        UnsafeBuffer reply = last();
+        MutableDirectBuffer reply = last();
         return reader.updateStatesReply(reply, 0, reply.capacity());
     }
 
@@ -416,8 +417,8 @@ class ControlRequestsTest implements ControlRequests.Host {
                 Records.TOPIC, Records.P0, Records.state(new Replica(1, 1)), new StateVersion(3, 4, 5));
     }
 
-    private UnsafeBuffer last() {
-        return new UnsafeBuffer(replies.get(replies.size() - 1));
+    private MutableDirectBuffer last() {
+        return Buffers.wrap(replies.get(replies.size() - 1));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.util.ArrayDeque;
@@ -45,7 +46,7 @@ final class FakeConductor implements ConductorProxy {
         if (throwOnForward != null) {
             throw throwOnForward;
         }
-        forwarded.add(new Forwarded(connectionId, templateId, new org.agrona.concurrent.UnsafeBuffer(header)));
+        forwarded.add(new Forwarded(connectionId, templateId, Buffers.wrap(header)));
         return true;
     }
 

@@ -1,6 +1,7 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.ConnectionRefusedException;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +48,7 @@ final class FakeNetwork implements TransportFactory {
         }
 
         int templateId() {
-            return FrameDescriptor.templateId(new UnsafeBuffer(header), 0);
+            return FrameDescriptor.templateId(Buffers.wrap(header), 0);
         }
     }
 
@@ -274,7 +274,7 @@ final class FakeNetwork implements TransportFactory {
                 at += payloads[i].length();
                 payloads[i].close();
             }
-            send(header, index, length, new UnsafeBuffer(p), 0, p.length);
+            send(header, index, length, Buffers.wrap(p), 0, p.length);
         }
 
         @Override
@@ -310,7 +310,7 @@ final class FakeNetwork implements TransportFactory {
                 System.arraycopy(sent.header(), 0, bytes, 0, sent.header().length);
                 System.arraycopy(sent.payload(), 0, bytes, sent.header().length, sent.payload().length);
                 Frame frame = new Frame();
-                frame.wrap(new UnsafeBuffer(bytes), 0, sent.header().length, sent.payload().length);
+                frame.wrap(Buffers.wrap(bytes), 0, sent.header().length, sent.payload().length);
                 try {
                     handler().onFrame(this, frame);
                 } catch (WireFormatException e) {

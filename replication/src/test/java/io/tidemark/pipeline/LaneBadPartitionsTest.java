@@ -12,6 +12,7 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.ErrorCode;
@@ -26,7 +27,6 @@ import java.util.Set;
 import java.util.UUID;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,8 +48,7 @@ class LaneBadPartitionsTest extends LaneFixture {
         if (sent.templateId() != FetchReplyDecoder.TEMPLATE_ID || sent.payload().length == 0) {
             return sent;
         }
-        FetchReplyDecoder reply =
-                new MessageReader().fetchReply(new UnsafeBuffer(sent.header()), 0, sent.header().length);
+        FetchReplyDecoder reply = new MessageReader().fetchReply(Buffers.wrap(sent.header()), 0, sent.header().length);
         byte[] payload = sent.payload().clone();
         int at = 0;
         for (FetchReplyDecoder.PartitionsDecoder p : reply.partitions()) {

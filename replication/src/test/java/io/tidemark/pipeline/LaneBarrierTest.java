@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.fetch.FetchConfig;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -15,7 +16,7 @@ import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -256,7 +257,7 @@ class LaneBarrierTest extends LaneFixture {
         int groupAt = MessageHeaderEncoder.ENCODED_LENGTH + FetchRequestDecoder.BLOCK_LENGTH;
         int entryLength = FetchRequestDecoder.PartitionsDecoder.sbeBlockLength() - 1;
         int entryEnd = groupAt + 4 + entryLength;
-        UnsafeBuffer old = new UnsafeBuffer(new byte[entryEnd + 4]);
+        MutableDirectBuffer old = Buffers.wrap(new byte[entryEnd + 4]);
         old.putBytes(0, current, 0, entryEnd);
         old.putBytes(entryEnd, current, entryEnd + 1, 4);
         old.putByte(groupAt, (byte) entryLength);

@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
@@ -34,7 +35,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A minimal wire protocol client with one connection. */
@@ -130,7 +130,7 @@ final class LaneClient implements ConnectionHandler {
                 .leaderEpoch(leaderEpoch)
                 .acks((byte) acks)
                 .timeoutMs(timeoutMs);
-        connection().send(writer.buffer(), 0, writer.length(), new UnsafeBuffer(batch), 0, batch.length);
+        connection().send(writer.buffer(), 0, writer.length(), Buffers.wrap(batch), 0, batch.length);
         connection().flush();
         return id;
     }

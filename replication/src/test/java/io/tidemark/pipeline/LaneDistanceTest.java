@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.Log;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,7 +34,7 @@ class LaneDistanceTest {
                 if (sent.templateId() == FetchRequestDecoder.TEMPLATE_ID) {
                     cluster.nowNs += roundTripNs;
                     requested.add(new MessageReader()
-                            .fetchRequest(new UnsafeBuffer(sent.header()), 0, sent.header().length)
+                            .fetchRequest(Buffers.wrap(sent.header()), 0, sent.header().length)
                             .maxBytes());
                 }
                 return sent;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.fetch.FetchConfig;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
@@ -18,7 +19,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -60,7 +61,7 @@ class LaneFetchTest {
 
     private FakeNetwork.Sent watch(FakeNetwork.Sent sent) {
         MessageReader reader = new MessageReader();
-        UnsafeBuffer header = new UnsafeBuffer(sent.header());
+        MutableDirectBuffer header = Buffers.wrap(sent.header());
         if (sent.templateId() == FetchRequestDecoder.TEMPLATE_ID) {
             mentioned.add(reader.fetchRequest(header, 0, header.capacity())
                     .partitions()

@@ -5,20 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.WireFormatException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.agrona.ExpandableArrayBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FrameAssemblerTest {
     private static final int FRAME_LENGTH_MAX = 64 * 1024;
 
-    private final ExpandableArrayBuffer stream = new ExpandableArrayBuffer();
+    private final MutableDirectBuffer stream = Buffers.expandable(128);
     private final List<String> frames = new ArrayList<>();
     private int streamLength;
     private boolean open = true;
@@ -95,7 +95,7 @@ class FrameAssemblerTest {
             int length = Math.min(streamLength - at, 1 + random.nextInt(max));
             byte[] chunk = new byte[length + 3];
             stream.getBytes(at, chunk, 3, length);
-            assembler.onBytes(new UnsafeBuffer(chunk), 3, length);
+            assembler.onBytes(Buffers.wrap(chunk), 3, length);
             at += length;
             if (!open && random.nextInt(3) == 0) {
                 open = true;

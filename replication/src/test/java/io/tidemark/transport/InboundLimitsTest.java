@@ -13,6 +13,7 @@ import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -25,7 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +36,7 @@ class InboundLimitsTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
     private static final int MIB = 1 << 20;
     private static final int CLIENTS_MAX = 8;
-    private static final UnsafeBuffer HEADER = new UnsafeBuffer(new byte[8]);
+    private static final MutableDirectBuffer HEADER = Buffers.wrap(new byte[8]);
 
     private final List<ConnectionProblem> problems = new ArrayList<>();
     private final List<Served> served = new ArrayList<>();
@@ -296,7 +297,7 @@ class InboundLimitsTest {
         Connection sender = transport.connect("127.0.0.1", port, HOUR_NS, new RecordingHandler());
         until(() -> served.size() > index && sender.isOpen());
         assertTrue(served.get(index).connection().admit(isBroker));
-        UnsafeBuffer payload = new UnsafeBuffer(new byte[bytes]);
+        MutableDirectBuffer payload = Buffers.wrap(new byte[bytes]);
         sender.send(HEADER, 0, 8, payload, 0, bytes);
         sender.send(HEADER, 0, 8, payload, 0, bytes);
         sender.flush();

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.netty.util.NetUtil;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.FreePorts;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
@@ -24,7 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("try") // A silent socket only has to be open.
 class NamedConnectionTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
-    private static final UnsafeBuffer HEADER = new UnsafeBuffer(new byte[8]);
+    private static final MutableDirectBuffer HEADER = Buffers.wrap(new byte[8]);
     private static final String NAME = "brokers.test";
     private static final String A = "127.0.0.11";
     private static final String B = "127.0.0.12";

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Await;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.WireFormatException;
 import java.io.File;
@@ -28,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -87,7 +88,7 @@ class NettyTransportTest {
             byte[] payload = new byte[random.nextInt(10) == 0 ? random.nextInt(1 << 20) : random.nextInt(300)];
             random.nextBytes(payload);
             sent.add(payload);
-            connection.send(writer.buffer(), 0, header(i), new UnsafeBuffer(payload), 0, payload.length);
+            connection.send(writer.buffer(), 0, header(i), Buffers.wrap(payload), 0, payload.length);
             if (random.nextInt(5) == 0) {
                 connection.flush();
                 transport.poll();
@@ -117,7 +118,7 @@ class NettyTransportTest {
             byte[] payload = new byte[sizes[random.nextInt(sizes.length)]];
             random.nextBytes(payload);
             sent.add(payload);
-            peer.send(writer.buffer(), 0, header(i), new UnsafeBuffer(payload), 0, payload.length);
+            peer.send(writer.buffer(), 0, header(i), Buffers.wrap(payload), 0, payload.length);
             peer.flush();
             connection.setReading(random.nextInt(3) > 0);
             transport.poll();
@@ -209,7 +210,7 @@ class NettyTransportTest {
         Connection connection = connect();
         int headerLength = header(1);
         int most = FRAME_LENGTH_MAX - 4 - headerLength;
-        UnsafeBuffer payload = new UnsafeBuffer(new byte[most + 1]);
+        MutableDirectBuffer payload = Buffers.wrap(new byte[most + 1]);
         assertThrows(
                 TransportException.class,
                 () -> connection.send(writer.buffer(), 0, headerLength, payload, 0, most + 1));
@@ -228,7 +229,7 @@ class NettyTransportTest {
         byte[] payload = new byte[100_000];
         int sent = 0;
         while (connection.isWritable()) {
-            connection.send(writer.buffer(), 0, header(sent), new UnsafeBuffer(payload), 0, payload.length);
+            connection.send(writer.buffer(), 0, header(sent), Buffers.wrap(payload), 0, payload.length);
             connection.flush();
             sent++;
             transport.poll();
@@ -259,7 +260,7 @@ class NettyTransportTest {
         };
         ((NettyConnection) peer.connection()).handler(pausing);
         for (int i = 0; i < 5; i++) {
-            connection.send(writer.buffer(), 0, header(i), new UnsafeBuffer(new byte[i]), 0, i);
+            connection.send(writer.buffer(), 0, header(i), Buffers.wrap(new byte[i]), 0, i);
         }
         connection.flush();
         for (int i = 1; i <= 5; i++) {
@@ -377,7 +378,7 @@ class NettyTransportTest {
         until(connection::isOpen);
         int frames = 200;
         for (int i = 0; i < frames; i++) {
-            connection.send(writer.buffer(), 0, header(i), new UnsafeBuffer(new byte[5_000]), 0, 5_000);
+            connection.send(writer.buffer(), 0, header(i), Buffers.wrap(new byte[5_000]), 0, 5_000);
             if (i % 20 == 0) {
                 connection.flush();
                 transport.poll();
@@ -457,7 +458,7 @@ class NettyTransportTest {
         while (mine.connection == null || server.connection == null) {
             other.park(TIMEOUT_NS);
         }
-        mine.connection().send(writer.buffer(), 0, header(1), new UnsafeBuffer(new byte[300_000]), 0, 300_000);
+        mine.connection().send(writer.buffer(), 0, header(1), Buffers.wrap(new byte[300_000]), 0, 300_000);
         mine.connection().flush();
         other.poll();
         other.close();

@@ -9,7 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.format.LostBatch;
-import org.agrona.concurrent.UnsafeBuffer;
+import io.tidemark.log.memory.Buffers;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 
 class ReceivedBatchesTest {
@@ -21,19 +22,19 @@ class ReceivedBatchesTest {
     private final RecordBatch batch = new RecordBatch();
     private ReceivedBatches received = new ReceivedBatches(true);
 
-    private static UnsafeBuffer reply(long... baseOffsets) {
-        UnsafeBuffer reply = new UnsafeBuffer(new byte[SIZE * baseOffsets.length]);
+    private static MutableDirectBuffer reply(long... baseOffsets) {
+        MutableDirectBuffer reply = Buffers.wrap(new byte[SIZE * baseOffsets.length]);
         for (int i = 0; i < baseOffsets.length; i++) {
             reply.putBytes(i * SIZE, LostBatch.encode(baseOffsets[i], baseOffsets[i] + OFFSETS, 0));
         }
         return reply;
     }
 
-    private int usable(UnsafeBuffer reply, long fetchOffset, long endOffset) {
+    private int usable(MutableDirectBuffer reply, long fetchOffset, long endOffset) {
         return received.usableBytes(batch, reply, 0, reply.capacity(), fetchOffset, endOffset) / SIZE;
     }
 
-    private int usable(UnsafeBuffer reply, long fetchOffset) {
+    private int usable(MutableDirectBuffer reply, long fetchOffset) {
         return usable(reply, fetchOffset, ReceivedBatches.UNBOUNDED);
     }
 
@@ -42,7 +43,7 @@ class ReceivedBatchesTest {
         for (int count = 1; count <= 4; count++) {
             for (int changed = 0; changed < count; changed++) {
                 for (int bit = 0; bit < Long.SIZE; bit++) {
-                    UnsafeBuffer reply = new UnsafeBuffer(reply(13, 16, 19, 22), 0, count * SIZE);
+                    MutableDirectBuffer reply = Buffers.wrap(reply(13, 16, 19, 22), 0, count * SIZE);
                     reply.putLong(changed * SIZE, reply.getLong(changed * SIZE, BIG_ENDIAN) ^ (1L << bit), BIG_ENDIAN);
                     received = new ReceivedBatches(true);
                     int usable;
@@ -87,17 +88,17 @@ class ReceivedBatchesTest {
 
     @Test
     void shouldHoldBackABatchWhoseEpochMayHaveBeenRaised() {
-        UnsafeBuffer reply = reply(0, 3, 6);
+        MutableDirectBuffer reply = reply(0, 3, 6);
         reply.putInt(SIZE + EPOCH_AT, 1, BIG_ENDIAN);
         assertEquals(1, usable(reply, 0));
-        assertEquals(1, usable(new UnsafeBuffer(reply, 0, 2 * SIZE), 0));
+        assertEquals(1, usable(Buffers.wrap(reply, 0, 2 * SIZE), 0));
         reply.putInt(2 * SIZE + EPOCH_AT, 1, BIG_ENDIAN);
         assertEquals(3, usable(reply, 0));
     }
 
     @Test
     void shouldRecognizeTheBatchThatSalvageStores() {
-        UnsafeBuffer reply = reply(0);
+        MutableDirectBuffer reply = reply(0);
         assertTrue(batch.wrap(reply, 0, SIZE).isLost());
         reply.putInt(SEQUENCE_AT, -1);
         assertFalse(batch.wrap(reply, 0, SIZE).isLost());

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Await;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,7 +68,7 @@ class ReservedRepliesTest {
         assertEquals(reservedBytes, connection.reserveReply(reservedBytes));
         byte[] payload = new byte[payloadBytes];
         new SplittableRandom(payloadBytes).nextBytes(payload);
-        leader.connection().send(new UnsafeBuffer(new byte[8]), 0, 8, new UnsafeBuffer(payload), 0, payloadBytes);
+        leader.connection().send(Buffers.wrap(new byte[8]), 0, 8, Buffers.wrap(payload), 0, payloadBytes);
         leader.connection().flush();
         until(transport, () -> {
             if (connection.hasPartialFrame()) {

@@ -13,6 +13,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
@@ -35,7 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -49,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TlsTransportTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
     private static final int MIB = 1 << 20;
-    private static final UnsafeBuffer HEADER = new UnsafeBuffer(new byte[8]);
+    private static final MutableDirectBuffer HEADER = Buffers.wrap(new byte[8]);
 
     private final List<NettyTransport> transports = new ArrayList<>();
     private final List<ConnectionProblem> problems = new ArrayList<>();
@@ -327,7 +328,7 @@ class TlsTransportTest {
     }
 
     private static void send(RecordingHandler from, byte[] payload) {
-        from.connection().send(HEADER, 0, 8, new UnsafeBuffer(payload), 0, payload.length);
+        from.connection().send(HEADER, 0, 8, Buffers.wrap(payload), 0, payload.length);
         from.connection().flush();
     }
 

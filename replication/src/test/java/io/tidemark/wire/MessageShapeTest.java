@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.sbe.FetchRequestEncoder;
 import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import io.tidemark.wire.sbe.OffsetsRequestEncoder;
@@ -16,8 +17,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.agrona.DirectBuffer;
-import org.agrona.ExpandableArrayBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Element;
 import org.w3c.dom.Node;
@@ -27,7 +27,7 @@ class MessageShapeTest {
     private static final Map<String, Integer> SIZES =
             Map.of("int64", 8, "int32", 4, "int16", 2, "uint16", 2, "uint8", 1, "int8", 1);
 
-    private final ExpandableArrayBuffer bytes = new ExpandableArrayBuffer();
+    private final MutableDirectBuffer bytes = Buffers.expandable(128);
     private int at;
 
     private static MessageShape parse(Element element, int version) {
@@ -181,7 +181,7 @@ class MessageShapeTest {
             SplittableRandom random = new SplittableRandom(seed);
             for (int templateId = 1; templateId <= MessageShape.all().size(); templateId++) {
                 int length = putMessage(templateId, random);
-                UnsafeBuffer exact = new UnsafeBuffer(bytes.byteArray(), 0, length);
+                MutableDirectBuffer exact = Buffers.wrap(bytes.byteArray(), 0, length);
                 assertEquals(length, decodeToTheEnd(templateId, exact, 0, length), "seed=" + seed);
             }
         }
@@ -196,7 +196,7 @@ class MessageShapeTest {
                 int length = putMessage(templateId, Schema.VERSION, random);
                 byte[] later = LaterVersion.of(bytes, 0, length, random);
                 assertTrue(later.length > length);
-                int end = decodeToTheEnd(templateId, new UnsafeBuffer(later), 0, later.length);
+                int end = decodeToTheEnd(templateId, Buffers.wrap(later), 0, later.length);
                 assertTrue(end <= later.length, "seed=" + seed + ", templateId=" + templateId);
             }
         }
@@ -209,7 +209,7 @@ class MessageShapeTest {
                 .next()
                 .name("bé");
         byte[] later = LaterVersion.of(writer.buffer(), 0, writer.length(), new SplittableRandom(1));
-        var decoder = new MessageReader().metadataRequest(new UnsafeBuffer(later), 0, later.length);
+        var decoder = new MessageReader().metadataRequest(Buffers.wrap(later), 0, later.length);
         assertEquals(5, decoder.correlationId());
         var topics = decoder.topics();
         assertEquals("a", topics.next().name());
@@ -245,7 +245,7 @@ class MessageShapeTest {
                 bytes.putByte(random.nextInt(length), (byte) random.nextInt());
             }
             // The frame ends where the memory ends, so that a read beyond it would throw something else.
-            UnsafeBuffer exact = new UnsafeBuffer(java.util.Arrays.copyOf(bytes.byteArray(), cut));
+            MutableDirectBuffer exact = Buffers.wrap(java.util.Arrays.copyOf(bytes.byteArray(), cut));
             try {
                 int end = decodeToTheEnd(templateId, exact, 0, cut);
                 boolean isLater = FrameDescriptor.schemaVersion(exact, 0) > Schema.VERSION;
@@ -280,7 +280,7 @@ class MessageShapeTest {
                 "invalid message header: message=Hello, field=schemaId, value=7, expected=901",
                 assertThrows(WireFormatException.class, () -> reader.hello(writer.buffer(), 0, writer.length()))
                         .getMessage());
-        assertThrows(WireFormatException.class, () -> reader.hello(new UnsafeBuffer(new byte[7]), 0, 7));
+        assertThrows(WireFormatException.class, () -> reader.hello(Buffers.wrap(new byte[7]), 0, 7));
         assertThrows(WireFormatException.class, () -> Role.of(4));
     }
 

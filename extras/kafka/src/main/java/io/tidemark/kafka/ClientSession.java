@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.Principal;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
@@ -24,7 +25,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +41,7 @@ final class ClientSession {
     /** Lets the controller report its own timeout. */
     private static final long FORWARD_GRACE_MS = 5_000;
 
-    private static final DirectBuffer NO_PAYLOAD = new UnsafeBuffer(new byte[0]);
+    private static final DirectBuffer NO_PAYLOAD = Buffers.empty();
 
     private final KafkaListener listener;
     private final KafkaConnection connection;

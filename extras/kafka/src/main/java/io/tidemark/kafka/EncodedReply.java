@@ -1,10 +1,10 @@
 package io.tidemark.kafka;
 
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.transport.RawConnection;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
@@ -84,7 +84,7 @@ final class EncodedReply extends ByteBufferAccessor {
         while (!parts.isEmpty() && makeRoom(socket)) {
             if (parts.getFirst() instanceof ByteBuffer bytes) {
                 int count = Math.min(bytes.remaining(), WRITE_BYTES_MAX);
-                socket.write(new UnsafeBuffer(bytes), bytes.position(), count);
+                socket.write(Buffers.wrap(bytes), bytes.position(), count);
                 if (!bytes.position(bytes.position() + count).hasRemaining()) {
                     parts.removeFirst();
                 }

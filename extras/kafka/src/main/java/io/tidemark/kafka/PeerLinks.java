@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
@@ -16,7 +17,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Native connections to other brokers. They have this broker's rights, so callers must authorize requests first. */
@@ -97,7 +97,7 @@ final class PeerLinks {
         }
 
         private void flush() {
-            unsent.forEach(bytes -> connection.send(new UnsafeBuffer(bytes), 0, bytes.length));
+            unsent.forEach(bytes -> connection.send(Buffers.wrap(bytes), 0, bytes.length));
             unsent.clear();
             connection.flush();
         }

@@ -6,6 +6,7 @@ import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
@@ -24,7 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -56,7 +57,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
     private final BrokerView broker;
     private final TransactionRouter transactions;
     private final ProducerRetries retries;
-    private final UnsafeBuffer bytes = new UnsafeBuffer();
+    private final MutableDirectBuffer bytes = Buffers.empty();
     private final RecordBatch batch = new RecordBatch();
 
     ProduceHandler(BrokerView broker, TransactionRouter transactions) {
@@ -280,7 +281,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
         }
 
         void onVerified(GroupReply reply) {
-            UnsafeBuffer copy = new UnsafeBuffer(kept);
+            MutableDirectBuffer copy = Buffers.wrap(kept);
             kept = NO_BYTES;
             call.retain(-copy.capacity());
             if (reply.code() == ErrorCode.NONE) {

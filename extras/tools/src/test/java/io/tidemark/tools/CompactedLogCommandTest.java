@@ -16,13 +16,13 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.tools.verify.PartitionReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -125,7 +125,7 @@ class CompactedLogCommandTest {
             leader.forEachBatch(0, Long.MAX_VALUE, batch -> {
                 byte[] copy = new byte[batch.sizeInBytes()];
                 batch.buffer().getBytes(batch.index(), copy);
-                follower.appendReplicated(new UnsafeBuffer(copy), 0, copy.length, batch.leaderEpoch());
+                follower.appendReplicated(Buffers.wrap(copy), 0, copy.length, batch.leaderEpoch());
             });
         }
         assertValid();

@@ -10,6 +10,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.tools.verify.TestSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,7 +26,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -274,7 +274,7 @@ class LogVerifyCommandTest {
                     good.clone())) {
                 ByteBuffer.wrap(batch).putLong(0, log.logEndOffset()).putInt(12, 0);
                 positions.add(log.sizeBytes());
-                log.appendReplicated(new UnsafeBuffer(batch), 0, batch.length, 0);
+                log.appendReplicated(Buffers.wrap(batch), 0, batch.length, 0);
             }
         }
         CommandRun run = verify(packed);

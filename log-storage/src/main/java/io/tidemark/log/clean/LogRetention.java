@@ -10,6 +10,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RollPolicy;
 import io.tidemark.log.segment.LogView;
@@ -32,7 +33,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.agrona.collections.Long2LongHashMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -328,7 +328,7 @@ public final class LogRetention {
         } catch (final IOException e) {
             return nowMs;
         }
-        final long timestamp = new UnsafeBuffer(header).getLong(BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
+        final long timestamp = Buffers.wrap(header).getLong(BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
         return timestamp < 0 ? nowMs : Math.min(nowMs, context.storeClock().timeOf(timestamp));
     }
 

@@ -4,11 +4,12 @@ import io.tidemark.log.Compression;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ public final class Decompressor implements AutoCloseable {
 
     private static final byte[] EMPTY = new byte[0];
 
-    private final UnsafeBuffer view = new UnsafeBuffer(EMPTY);
+    private final MutableDirectBuffer view = Buffers.wrap(EMPTY);
     private final @Nullable Codec[] codecs = new Codec[BatchDescriptor.COMPRESSION_MAX + 1];
     private Compression compression = Compression.NONE;
     private long baseOffset;

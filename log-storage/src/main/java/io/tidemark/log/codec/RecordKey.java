@@ -1,9 +1,10 @@
 package io.tidemark.log.codec;
 
+import io.tidemark.log.memory.Buffers;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * A copy of a key that arrives in pieces, in bounded memory. Bytes beyond {@link #WHOLE_MAX} are replaced by their
@@ -14,7 +15,7 @@ final class RecordKey implements ByteSink {
 
     private static final int DIGEST_BYTES = 32;
 
-    private final UnsafeBuffer bytes = new UnsafeBuffer(new byte[WHOLE_MAX + DIGEST_BYTES]);
+    private final MutableDirectBuffer bytes = Buffers.wrap(new byte[WHOLE_MAX + DIGEST_BYTES]);
     private final byte[] piece = new byte[4096];
     private final MessageDigest digest;
     private int length;

@@ -5,8 +5,9 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordFields;
 import io.tidemark.log.format.Varint;
+import io.tidemark.log.memory.Buffers;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ public final class RecordStream implements AutoCloseable {
 
     private final Decompressor in = new Decompressor();
     private final RecordFields record;
-    private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[PREFIX_BYTES_MAX]);
+    private final MutableDirectBuffer prefix = Buffers.wrap(new byte[PREFIX_BYTES_MAX]);
     private int recordCount;
     private int lastDelta;
     private int left;

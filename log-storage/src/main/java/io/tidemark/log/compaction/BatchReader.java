@@ -9,6 +9,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.RecordFields;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.FileWindow;
@@ -16,7 +17,7 @@ import io.tidemark.log.segment.Segment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Reads and validates the batches and records of a closed segment. Like {@code BatchScanner} it uses the channel, but
@@ -29,7 +30,7 @@ public final class BatchReader {
     private final BatchChecksum checksum = new BatchChecksum();
     private final RecordBatch batch = new RecordBatch();
     private final RecordStream records = new RecordStream(new RecordFields());
-    private final UnsafeBuffer window = new UnsafeBuffer(new byte[0]);
+    private final MutableDirectBuffer window = Buffers.empty();
     private int windowStart;
     private int windowEnd;
     private int segmentSize;

@@ -1,10 +1,11 @@
 package io.tidemark.log.compaction;
 
+import io.tidemark.log.memory.Buffers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Finds the last record of each key in a range of offsets, within a memory limit. Keys are compared whole, so a hash
@@ -27,7 +28,7 @@ public final class KeyMap {
     private final long seed;
     private final int pageBytes;
     private final long offsetsMax;
-    private final List<UnsafeBuffer> pages = new ArrayList<>();
+    private final List<MutableDirectBuffer> pages = new ArrayList<>();
     private final long[] firstSlots = new long[PREFETCH_MAX];
     private final long[] prefetched = new long[PREFETCH_MAX];
     private long[] slots = new long[16];
@@ -117,7 +118,7 @@ public final class KeyMap {
         final int hash = hash(buffer, index, length);
         final long slot = find(hash, buffer, index, length);
         if (slot != 0) {
-            final UnsafeBuffer page = pageOf(slot);
+            final MutableDirectBuffer page = pageOf(slot);
             final int superseded = page.getInt(positionOf(slot));
             latest[superseded >>> 6] &= ~(1L << superseded);
             page.putInt(positionOf(slot), relative);
@@ -127,7 +128,7 @@ public final class KeyMap {
         if ((size >= slots.length / 4 * 3 && !growTable()) || (bytes > pageFree && !addPage(bytes))) {
             return false;
         }
-        final UnsafeBuffer page = pages.get(pages.size() - 1);
+        final MutableDirectBuffer page = pages.get(pages.size() - 1);
         final int at = page.capacity() - pageFree;
         page.putInt(at, relative);
         page.putInt(at + LENGTH, length);
@@ -166,7 +167,7 @@ public final class KeyMap {
     }
 
     private boolean matches(long slot, DirectBuffer buffer, int index, int length) {
-        final UnsafeBuffer page = pageOf(slot);
+        final MutableDirectBuffer page = pageOf(slot);
         if (page.getInt(positionOf(slot) + LENGTH) != length) {
             return false;
         }
@@ -233,12 +234,12 @@ public final class KeyMap {
             return false;
         }
         freeBytes -= bytes;
-        pages.add(new UnsafeBuffer(new byte[bytes]));
+        pages.add(Buffers.wrap(new byte[bytes]));
         pageFree = bytes;
         return true;
     }
 
-    private UnsafeBuffer pageOf(long slot) {
+    private MutableDirectBuffer pageOf(long slot) {
         return pages.get(((int) slot >>> PAGE_BITS) - 1);
     }
 

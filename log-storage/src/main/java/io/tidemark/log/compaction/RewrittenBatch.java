@@ -8,11 +8,11 @@ import io.tidemark.log.codec.ByteSink;
 import io.tidemark.log.codec.Compressor;
 import io.tidemark.log.codec.Decompressor;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import org.agrona.DirectBuffer;
-import org.agrona.ExpandableArrayBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class RewrittenBatch implements ByteSink {
     private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
 
-    private final ExpandableArrayBuffer plain = new ExpandableArrayBuffer();
+    private final MutableDirectBuffer plain = Buffers.expandable(128);
     private final Packed packed = new Packed();
     private int plainSize;
     private int codec;
@@ -36,7 +36,7 @@ final class RewrittenBatch implements ByteSink {
 
     /** The stream's output, which is only counted beyond the maximum size. */
     private final class Packed extends OutputStream {
-        private final ExpandableArrayBuffer bytes = new ExpandableArrayBuffer();
+        private final MutableDirectBuffer bytes = Buffers.expandable(128);
         private int size;
 
         @Override

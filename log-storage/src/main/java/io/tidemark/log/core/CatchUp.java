@@ -5,6 +5,7 @@ import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.remote.RemoteReader;
 import io.tidemark.log.segment.SliceLease;
 import io.tidemark.log.state.LogSegments;
@@ -19,7 +20,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Shows a log to a {@link Reclaim}, and appends what it lacks. Used before the application has the log. */
@@ -86,7 +86,7 @@ final class CatchUp {
             @Override
             public @Nullable DirectBuffer read(long offset) {
                 return reader.read(manifest, offset, Integer.MAX_VALUE, Long.MAX_VALUE, slice) < 0
-                        ? new UnsafeBuffer(slice.buffer(), slice.index(), slice.length())
+                        ? Buffers.wrap(slice.buffer(), slice.index(), slice.length())
                         : null;
             }
 
@@ -152,7 +152,7 @@ final class CatchUp {
             // Compaction has removed the last records, whose offsets must not be reused.
             final byte[] empty = LostBatch.encodeEmpty(
                     end - 1, end, Math.max(0, found.contents().last().leaderEpoch()));
-            log.writes().appendReplicated(new UnsafeBuffer(empty), 0, empty.length, Integer.MAX_VALUE);
+            log.writes().appendReplicated(Buffers.wrap(empty), 0, empty.length, Integer.MAX_VALUE);
         }
     }
 

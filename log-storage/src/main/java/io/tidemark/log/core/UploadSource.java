@@ -5,6 +5,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SettingsFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.LogView;
@@ -24,7 +25,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Shows a log to its uploader. Thread-safe. */
@@ -102,7 +102,7 @@ final class UploadSource implements Supplier<BatchInput> {
             @Override
             public @Nullable DirectBuffer read(long offset) {
                 return reader.read(offset, READ_BYTES, Long.MAX_VALUE, slice)
-                        ? new UnsafeBuffer(slice.buffer(), slice.index(), slice.length())
+                        ? Buffers.wrap(slice.buffer(), slice.index(), slice.length())
                         : null;
             }
 

@@ -8,6 +8,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import io.tidemark.log.remote.RemoteAccess;
 import io.tidemark.log.remote.RemoteFile;
@@ -18,7 +19,6 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Replaces lost offsets with the batches of the log's archive, as far as it has them. Not thread-safe. */
@@ -159,7 +159,7 @@ public final class ArchiveFill implements AutoCloseable {
             while (next < offset) {
                 final byte[] empty =
                         LostBatch.encodeEmpty(next, Math.min(offset, next + Integer.MAX_VALUE), latestEpoch);
-                fill(new UnsafeBuffer(empty), 0, empty.length);
+                fill(Buffers.wrap(empty), 0, empty.length);
             }
         }
 

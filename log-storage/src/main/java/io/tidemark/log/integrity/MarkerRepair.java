@@ -14,13 +14,13 @@ import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.TransactionMarker;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,11 +73,11 @@ final class MarkerRepair {
                             BatchDescriptor.MAGIC_VALUE,
                             true,
                             false,
-                            new UnsafeBuffer(marker.array()),
+                            Buffers.wrap(marker.array()),
                             true);
                 }
             }
-            final long size = BatchDescriptor.sizeInBytes(new UnsafeBuffer(stored.array()), 0);
+            final long size = BatchDescriptor.sizeInBytes(Buffers.wrap(stored.array()), 0);
             if (!isPlaced || size < HEADER_LENGTH) {
                 break;
             }

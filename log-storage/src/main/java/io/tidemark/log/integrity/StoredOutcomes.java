@@ -9,6 +9,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.recovery.BatchSearch;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import java.io.IOException;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Finds the outcomes of transactions in the logs of a broker's data directory: in the coordinator's records, which
@@ -96,7 +96,7 @@ public final class StoredOutcomes {
                 } else if (frame.isWithin(0, decidedBelow)) {
                     final ByteBuffer bytes = ByteBuffer.allocate(frame.size());
                     file.read(bytes, frame.position());
-                    addDecisions(batch.wrap(new UnsafeBuffer(bytes.array()), 0, frame.size()), wanted, found);
+                    addDecisions(batch.wrap(Buffers.wrap(bytes.array()), 0, frame.size()), wanted, found);
                 }
             }
         }

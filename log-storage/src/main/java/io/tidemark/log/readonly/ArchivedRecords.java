@@ -4,6 +4,7 @@ import io.tidemark.log.RemoteConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.remote.RemoteAccess;
 import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.log.remote.RemoteReader;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the records that another process's log has only in its archive. Thread-safe. */
@@ -51,7 +51,7 @@ final class ArchivedRecords {
             }
             final byte[] bytes = new byte[slice.length()];
             slice.buffer().getBytes(slice.index(), bytes);
-            return new UnsafeBuffer(bytes);
+            return Buffers.wrap(bytes);
         }
     }
 

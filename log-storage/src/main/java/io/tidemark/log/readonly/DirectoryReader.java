@@ -11,6 +11,7 @@ import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.readonly.LogFiles.Listing;
 import io.tidemark.log.remote.RemoteFile;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +54,7 @@ public final class DirectoryReader {
     private final LogFiles files;
     private final SegmentReader reader;
     private final ArchivedRecords archive;
-    private final DirectBuffer empty = new UnsafeBuffer(new byte[0]);
+    private final DirectBuffer empty = Buffers.empty();
     private volatile @Nullable Listing latest;
 
     /** The log start on the disk when a read last fell below it. */

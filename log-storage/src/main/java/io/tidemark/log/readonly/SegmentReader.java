@@ -6,6 +6,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.readonly.BatchLocator.Seen;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.OrderedScanner;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Copies valid batches from one segment file to the heap. Keeps no file open between calls. Thread-safe. */
@@ -84,7 +84,7 @@ final class SegmentReader {
             // The writer stores the base offset last, so a batch with a valid checksum may still have offset 0.
             final boolean isCorrupt = scanner.isOutOfOrder() && scanner.batch().baseOffset() != 0;
             final String defect = defect(scanner.batch(), file, path, limit);
-            return new Result(new UnsafeBuffer(new byte[0]), scanner.nextOffset(), defect, isCorrupt);
+            return new Result(Buffers.empty(), scanner.nextOffset(), defect, isCorrupt);
         }
     }
 
@@ -179,6 +179,6 @@ final class SegmentReader {
                 throw new IOException("segment changed during the read: file=" + path);
             }
         }
-        return new UnsafeBuffer(bytes.array());
+        return Buffers.wrap(bytes.array());
     }
 }

@@ -9,11 +9,12 @@ import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.format.Varint;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,8 +70,8 @@ public final class BatchSearch {
     private final FileHandle file;
     private final long limit;
     private final ByteBuffer window = ByteBuffer.allocate(64 * 1024);
-    private final UnsafeBuffer bytes = new UnsafeBuffer(window);
-    private final UnsafeBuffer header = new UnsafeBuffer(new byte[HEADER]);
+    private final MutableDirectBuffer bytes = Buffers.wrap(window);
+    private final MutableDirectBuffer header = Buffers.wrap(new byte[HEADER]);
     private final CRC32C crc = new CRC32C();
     private long windowStart;
     private int windowLength;
@@ -290,7 +291,7 @@ public final class BatchSearch {
         final boolean isMarker = (attributes & BatchDescriptor.CONTROL_MASK) != 0
                 && size <= TransactionMarker.BATCH_BYTES_MAX
                 && load(position, size);
-        final UnsafeBuffer head = new UnsafeBuffer(new byte[isMarker ? size : HEADER]);
+        final MutableDirectBuffer head = Buffers.wrap(new byte[isMarker ? size : HEADER]);
         if (isMarker) {
             head.putBytes(0, bytes, indexOf(position), size);
         }

@@ -7,10 +7,11 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Scans a file's batches through a fixed-size window. It reads through the channel, because checksumming an
@@ -23,13 +24,13 @@ public final class BatchScanner {
     private final long limit;
     private final boolean checksums;
     private final ByteBuffer window;
-    private final UnsafeBuffer windowBuffer;
+    private final MutableDirectBuffer windowBuffer;
     /** The header of a batch that extends beyond the window. */
-    private final UnsafeBuffer savedHeader = new UnsafeBuffer(new byte[BatchDescriptor.HEADER_LENGTH]);
+    private final MutableDirectBuffer savedHeader = Buffers.wrap(new byte[BatchDescriptor.HEADER_LENGTH]);
 
     private final CRC32C crc = new CRC32C();
     /** Holds the current header at {@code headerAt}. */
-    private UnsafeBuffer header;
+    private MutableDirectBuffer header;
 
     private int headerAt;
     private long windowStart;
@@ -55,7 +56,7 @@ public final class BatchScanner {
         this.limit = limit;
         this.checksums = checksums;
         this.window = window;
-        this.windowBuffer = new UnsafeBuffer(window);
+        this.windowBuffer = Buffers.wrap(window);
         this.header = windowBuffer;
     }
 

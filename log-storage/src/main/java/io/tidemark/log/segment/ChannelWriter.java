@@ -5,12 +5,13 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import io.tidemark.log.format.AppendTimeStamp;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes batches with system calls. Headers are completed in a copy, so the source is unchanged. Not thread-safe. */
@@ -19,7 +20,7 @@ final class ChannelWriter {
     private static final int HEAP_WRITE_MAX = 256 * 1024;
 
     private ByteBuffer staged = ByteBuffer.allocate(0);
-    private final UnsafeBuffer stagedBuffer = new UnsafeBuffer(staged);
+    private final MutableDirectBuffer stagedBuffer = Buffers.wrap(staged);
     /** The array or buffer that {@link #lastView} shows. Both are weak, because a pooled writer outlives the log. */
     private WeakReference<Object> viewed = new WeakReference<>(staged);
 

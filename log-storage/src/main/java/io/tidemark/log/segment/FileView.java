@@ -3,12 +3,12 @@ package io.tidemark.log.segment;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.internal.ScratchFile;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import org.agrona.DirectBuffer;
 import org.agrona.IoUtil;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Takes the place of a segment's mapping where files are not mapped. Accessors throw {@link StorageException} if the
@@ -28,9 +28,9 @@ public final class FileView extends FileWindow {
     public static DirectBuffer batchAt(DirectBuffer segment, int position, int length) {
         if (segment instanceof FileView view) {
             view.requirePlausible(position, length);
-            return new UnsafeBuffer(view.copy(position, length));
+            return Buffers.wrap(view.copy(position, length));
         }
-        return new UnsafeBuffer(segment, position, length);
+        return Buffers.wrap(segment, position, length);
     }
 
     /** Returns a lease on a copy of whole batches. Above the store's limit on the heap, it is in a temporary file. */

@@ -6,12 +6,13 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +85,7 @@ public record SegmentDirectory(
         if (summary == null) {
             return null;
         }
-        final UnsafeBuffer header = new UnsafeBuffer(new byte[BatchDescriptor.HEADER_LENGTH]);
+        final MutableDirectBuffer header = Buffers.wrap(new byte[BatchDescriptor.HEADER_LENGTH]);
         try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
             file.read(ByteBuffer.wrap(header.byteArray()), summary.lastPosition());
         } catch (final IOException e) {

@@ -10,11 +10,12 @@ import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +34,7 @@ public final class SegmentScrubber {
     private final long endOffset;
     private final Epochs epochs;
     private final int size;
-    private final UnsafeBuffer buffer = new UnsafeBuffer(NO_BYTES);
+    private final MutableDirectBuffer buffer = Buffers.wrap(NO_BYTES);
     /** Borrowed for one step. */
     private byte[] piece = NO_BYTES;
 

@@ -8,13 +8,14 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +95,7 @@ public final class SegmentWriter {
     private boolean isBorrowed;
 
     /** The mapping, whose reference the segment holds. The appender replaces it under the monitor. */
-    private UnsafeBuffer buffer = new UnsafeBuffer();
+    private MutableDirectBuffer buffer = Buffers.empty();
     /** The end of the mapping, or the capacity if the file is not mapped. Guarded by this. */
     private int mapped;
 
@@ -451,7 +452,7 @@ public final class SegmentWriter {
             int leaderEpoch,
             @Nullable AppendTimeStamp stamp) {
         final int at = segment.size();
-        final UnsafeBuffer target = buffer;
+        final MutableDirectBuffer target = buffer;
         final int skipped = BatchDescriptor.MAGIC;
         target.putBytes(at + skipped, batch, from + skipped, length - skipped);
         if (stamp != null) {

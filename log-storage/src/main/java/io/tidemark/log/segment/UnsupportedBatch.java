@@ -5,13 +5,14 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ public record UnsupportedBatch(Path path, long position, String problem, boolean
             throws IOException {
         final ByteBuffer bytes = ByteBuffer.allocate(BatchDescriptor.HEADER_LENGTH);
         file.read(bytes, position);
-        final UnsafeBuffer header = new UnsafeBuffer(bytes.array());
+        final MutableDirectBuffer header = Buffers.wrap(bytes.array());
         final long size = BatchDescriptor.sizeInBytes(header, 0);
         if (size < SIZE_MIN || size > limit - position) {
             return null;

@@ -7,13 +7,13 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.state.LogContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes consecutive batches as segment files before the first segment of a closed log. Not thread-safe. */
@@ -55,7 +55,7 @@ final class EarlierSegments implements AutoCloseable {
         while (nextOffset < offset) {
             final long end = Math.min(offset, nextOffset + Integer.MAX_VALUE);
             final byte[] empty = LostBatch.encodeEmpty(nextOffset, end, epoch);
-            write(new UnsafeBuffer(empty), 0, empty.length);
+            write(Buffers.wrap(empty), 0, empty.length);
         }
     }
 

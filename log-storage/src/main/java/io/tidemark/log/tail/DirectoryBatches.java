@@ -3,11 +3,11 @@ package io.tidemark.log.tail;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.readonly.DirectoryReader;
 import java.util.function.Predicate;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Copies batches from the files of a log that another process may be writing. */
 public final class DirectoryBatches implements BatchSource {
@@ -37,7 +37,7 @@ public final class DirectoryBatches implements BatchSource {
         while (length < batches.capacity() && BatchDescriptor.baseOffset(batches, length) < belowOffset) {
             length += (int) BatchDescriptor.sizeInBytes(batches, length);
         }
-        return length == 0 ? new UnsafeBuffer(new byte[0]) : new UnsafeBuffer(batches, 0, length);
+        return length == 0 ? Buffers.empty() : Buffers.wrap(batches, 0, length);
     }
 
     @Override

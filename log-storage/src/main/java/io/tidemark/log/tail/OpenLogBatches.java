@@ -4,6 +4,7 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.SliceLease;
@@ -13,7 +14,6 @@ import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
 import java.util.function.Predicate;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Copies batches from the segments of an open log. Holds no lease between calls. */
 public final class OpenLogBatches implements BatchSource {
@@ -38,7 +38,7 @@ public final class OpenLogBatches implements BatchSource {
         try (SliceLease slice = new SliceLease()) {
             return reader.read(fromOffset, BackwardSearch.READ_BYTES, Long.MAX_VALUE, slice)
                     ? copy(slice, belowOffset)
-                    : new UnsafeBuffer(new byte[0]);
+                    : Buffers.empty();
         } catch (final InternalError e) {
             throw context.unreadable("fromOffset=" + fromOffset, e);
         }
@@ -54,7 +54,7 @@ public final class OpenLogBatches implements BatchSource {
             }
             final byte[] bytes = new byte[at];
             file.getBytes(from, bytes);
-            final DirectBuffer copy = new UnsafeBuffer(bytes);
+            final DirectBuffer copy = Buffers.wrap(bytes);
             for (at = 0; at < bytes.length; at += batch.sizeInBytes()) {
                 batch.wrap(copy, at, bytes.length - at).ensureValid();
             }

@@ -5,6 +5,7 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SliceLease;
@@ -14,7 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,11 +48,11 @@ public final class TailWindow {
 
     private final CRC32C crc = new CRC32C();
     private final PendingFault fault = new PendingFault();
-    private final UnsafeBuffer mapped = new UnsafeBuffer(EMPTY);
+    private final MutableDirectBuffer mapped = Buffers.wrap(EMPTY);
     private final AtomicReference<@Nullable MappedFile> lease = new AtomicReference<>();
     private final AtomicReference<@Nullable MappedFile> keptCopy = new AtomicReference<>();
     private byte[] bytes = new byte[Long.BYTES];
-    private final UnsafeBuffer copy = new UnsafeBuffer(bytes);
+    private final MutableDirectBuffer copy = Buffers.wrap(bytes);
     private @Nullable MappedFile mapping;
     private @Nullable Segment segment;
     /** The position in the segment at which the mapping begins. */

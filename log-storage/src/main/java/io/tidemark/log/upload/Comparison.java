@@ -3,10 +3,10 @@ package io.tidemark.log.upload;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,7 +105,7 @@ record Comparison(Claim claim, @Nullable Manifest known, long endOffset, LocalSt
             return Manifest.LastBatch.NONE;
         }
         final int number = index.find(offset);
-        final DirectBuffer block = new UnsafeBuffer(
+        final DirectBuffer block = Buffers.wrap(
                 EntryTree.readVerified(store, entry, index.position(number), index.length(number), index.crc(number)));
         int at = 0;
         while (BatchDescriptor.lastOffset(block, at) < offset) {

@@ -4,6 +4,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -12,7 +13,6 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,7 +140,7 @@ final class Merge {
                     return null;
                 }
             }
-            batches.put(part.endOffset(), new UnsafeBuffer(object, 0, (int) part.bytes()));
+            batches.put(part.endOffset(), Buffers.wrap(object, 0, (int) part.bytes()));
         }
         return measure(() -> inputOf(batches), parts);
     }
@@ -166,7 +166,7 @@ final class Merge {
                 for (final DirectBuffer batches : objects.tailMap(offset, false).values()) {
                     for (int at = 0; at < batches.capacity(); at += (int) BatchDescriptor.sizeInBytes(batches, at)) {
                         if (BatchDescriptor.lastOffset(batches, at) >= offset) {
-                            return new UnsafeBuffer(batches, at, batches.capacity() - at);
+                            return Buffers.wrap(batches, at, batches.capacity() - at);
                         }
                     }
                 }

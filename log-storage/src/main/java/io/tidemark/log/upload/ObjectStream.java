@@ -5,6 +5,7 @@ import io.tidemark.log.WriterFencedException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.memory.Buffers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,7 +15,6 @@ import java.util.Arrays;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,7 @@ final class ObjectStream extends InputStream {
     private final byte @Nullable [] expectedIndex;
     private final BlockIndex.Builder index = new BlockIndex.Builder();
     private final CRC32C crc = new CRC32C();
-    private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
+    private DirectBuffer buffer = Buffers.empty();
     private int position;
     private int batchAt;
     private int size;
@@ -213,7 +213,7 @@ final class ObjectStream extends InputStream {
     /** Salvage may have declared a loss across the boundary of an object. */
     private void clipLostBatch(long baseOffset) {
         final long endOffset = Math.min(range.limit, BatchDescriptor.lastOffset(buffer, position) + 1);
-        buffer = new UnsafeBuffer(LostBatch.encode(
+        buffer = Buffers.wrap(LostBatch.encode(
                 Math.max(baseOffset, nextOffset), endOffset, BatchDescriptor.leaderEpoch(buffer, position)));
         position = 0;
     }

@@ -4,9 +4,10 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordDescriptor;
+import io.tidemark.log.memory.Buffers;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes a small record as a batch of its own. Most header fields are constant and written once. Not thread-safe. */
@@ -18,7 +19,7 @@ public final class SingleRecordEncoder {
     private static final int ZERO_FIELDS = 4;
 
     private final byte[] bytes = new byte[BatchDescriptor.HEADER_LENGTH + RecordDescriptor.OVERHEAD_MAX + PAYLOAD_MAX];
-    private final UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+    private final MutableDirectBuffer buffer = Buffers.wrap(bytes);
     private final CRC32C crc = new CRC32C();
     private long encodedTimestamp;
 

@@ -3,7 +3,8 @@ package io.tidemark.log.compaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.agrona.concurrent.UnsafeBuffer;
+import io.tidemark.log.memory.Buffers;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 
 class KeyMapMemoryTest {
@@ -21,7 +22,7 @@ class KeyMapMemoryTest {
     private static int keysThatFit(int bufferBytes, long reservedBytes) {
         final KeyMap map = new KeyMap(LIMIT, 1);
         map.leaveRoomFor(bufferBytes);
-        final UnsafeBuffer key = new UnsafeBuffer(new byte[100]);
+        final MutableDirectBuffer key = Buffers.wrap(new byte[100]);
         int count = 0;
         while (map.put(key, 0, key.capacity(), count)) {
             count++;

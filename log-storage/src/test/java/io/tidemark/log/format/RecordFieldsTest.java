@@ -3,8 +3,9 @@ package io.tidemark.log.format;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.memory.Buffers;
 import java.util.SplittableRandom;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 
 /** The fast path must agree with the general parser on valid and corrupt records. */
@@ -15,8 +16,8 @@ class RecordFieldsTest {
     private static final int[] NUMBERS = {-65, -2, -1, -1, 0, 0, 1, 5, 57, 63, 64, 100, 8184, 8191, 8192};
 
     private final SplittableRandom random = new SplittableRandom(SEED);
-    private final UnsafeBuffer bytes = new UnsafeBuffer(new byte[20_000]);
-    private final UnsafeBuffer body = new UnsafeBuffer(new byte[20_000]);
+    private final MutableDirectBuffer bytes = Buffers.wrap(new byte[20_000]);
+    private final MutableDirectBuffer body = Buffers.wrap(new byte[20_000]);
 
     @Test
     void shouldAgreeWithTheGeneralParser() {
@@ -30,7 +31,7 @@ class RecordFieldsTest {
             }
             final int limit = end + random.nextInt(-1, 3);
             // Any access beyond the limit throws.
-            final UnsafeBuffer input = new UnsafeBuffer(bytes, 0, limit);
+            final MutableDirectBuffer input = Buffers.wrap(bytes, 0, limit);
             final int expected = general.readAny(input, START, limit, 0, 8190);
             assertArrayEquals(
                     fields(general, expected),

@@ -13,6 +13,7 @@ import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.fake.MemoryObjectStore;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.retention.RetentionRules;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -27,7 +28,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Runs the real {@link Claim}, {@link Reclaim} and {@link Uploader} of several logs on one store, with crashes,
@@ -192,7 +192,7 @@ final class ArchiveModel {
     }
 
     private static long identityOf(byte[] batch) {
-        return BatchDescriptor.maxTimestamp(new UnsafeBuffer(batch), 0);
+        return BatchDescriptor.maxTimestamp(Buffers.wrap(batch), 0);
     }
 
     /** Opens a clone or a snapshot, makes a backup, or puts one in the place of the log. */
@@ -269,7 +269,7 @@ final class ArchiveModel {
                     if (offset >= last.endOffset() || !Arrays.equals(log.history.get(offset), uploaded.get(offset))) {
                         throw new CorruptLogException("the object is missing");
                     }
-                    return new UnsafeBuffer(uploaded.get(offset));
+                    return Buffers.wrap(uploaded.get(offset));
                 }
 
                 @Override
@@ -549,7 +549,7 @@ final class ArchiveModel {
             final byte[] bytes = index.blocks() == 0
                     ? new byte[0]
                     : EntryTree.readVerified(reader, entry, 0, index.length(0), index.crc(0));
-            final DirectBuffer buffer = new UnsafeBuffer(bytes);
+            final DirectBuffer buffer = Buffers.wrap(bytes);
             for (int at = 0; at < bytes.length; at += (int) BatchDescriptor.sizeInBytes(buffer, at)) {
                 final int end = at + (int) BatchDescriptor.sizeInBytes(buffer, at);
                 batches.put(BatchDescriptor.baseOffset(buffer, at), Arrays.copyOfRange(bytes, at, end));

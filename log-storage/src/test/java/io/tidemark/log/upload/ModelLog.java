@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.retention.RetentionRules;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -12,7 +13,6 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The directory of a log in the {@link ArchiveModel}: one record in each batch, and no segments. A record's timestamp
@@ -116,7 +116,7 @@ final class ModelLog implements BatchInput {
     }
 
     private static long idOf(byte[] batch) {
-        return BatchDescriptor.maxTimestamp(new UnsafeBuffer(batch), 0);
+        return BatchDescriptor.maxTimestamp(Buffers.wrap(batch), 0);
     }
 
     /** The keys change over time, so that some stay deleted. */
@@ -173,7 +173,7 @@ final class ModelLog implements BatchInput {
     @Override
     public DirectBuffer read(long offset) {
         final Map.Entry<Long, byte[]> batch = batches.ceilingEntry(offset);
-        return batch == null || offset < start ? null : new UnsafeBuffer(batch.getValue());
+        return batch == null || offset < start ? null : Buffers.wrap(batch.getValue());
     }
 
     @Override

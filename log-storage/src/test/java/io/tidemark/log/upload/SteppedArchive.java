@@ -9,6 +9,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.fake.MemoryObjectStore;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.retention.RetentionRules;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** A log with one record in each batch, its {@link Uploader} and a store that counts, all on a simulated clock. */
 final class SteppedArchive implements ObjectStore {
@@ -84,7 +84,7 @@ final class SteppedArchive implements ObjectStore {
             public DirectBuffer read(long offset) {
                 assertTrue(offset >= localStart, "the record is only in the archive");
                 final Map.Entry<Long, byte[]> batch = local.ceilingEntry(offset);
-                return batch == null ? null : new UnsafeBuffer(batch.getValue());
+                return batch == null ? null : Buffers.wrap(batch.getValue());
             }
 
             @Override
@@ -164,7 +164,7 @@ final class SteppedArchive implements ObjectStore {
                 entry = tree.find(entries, entry.endOffset())) {
             EntryTree.readIndex(store, entry);
             final byte[] object = store.objects().get(entry.key());
-            final DirectBuffer buffer = new UnsafeBuffer(object);
+            final DirectBuffer buffer = Buffers.wrap(object);
             for (int at = 0, size; at < entry.bytes(); at += size) {
                 size = (int) BatchDescriptor.sizeInBytes(buffer, at);
                 final long offset = BatchDescriptor.baseOffset(buffer, at);

@@ -1,12 +1,13 @@
 package io.tidemark.transport.local;
 
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.transport.Frame;
 import java.nio.ByteBuffer;
 import org.agrona.BitUtil;
 import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * A pooled request or reply of an in-process connection. It has one owner at a time: the sender until it is published,
@@ -20,7 +21,7 @@ public final class LocalMessage {
     private static final byte[] EMPTY = {};
 
     private final MessagePool pool;
-    private final UnsafeBuffer buffer = new UnsafeBuffer(EMPTY);
+    private final MutableDirectBuffer buffer = Buffers.wrap(EMPTY);
     private final LogSlice lease = new LogSlice();
     private final Frame frame = new Frame();
     private LocalChannel channel;

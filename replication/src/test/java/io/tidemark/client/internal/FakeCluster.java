@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
@@ -36,7 +37,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,7 +84,7 @@ public final class FakeCluster implements AutoCloseable {
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private final RecordBatch batch = new RecordBatch();
-    private final UnsafeBuffer payload = new UnsafeBuffer(new byte[4 << 20]);
+    private final MutableDirectBuffer payload = Buffers.wrap(new byte[4 << 20]);
     private final Thread thread = new Thread(this::run, "fake-cluster");
     private final List<Throwable> failures = new ArrayList<>();
     private final List<Runnable> late = new ArrayList<>();
@@ -388,7 +389,7 @@ public final class FakeCluster implements AutoCloseable {
                     final byte[] bytes = new byte[frame.payloadLength()];
                     frame.buffer().getBytes(frame.payloadIndex(), bytes);
                     late.add(() -> {
-                        batch.wrap(new UnsafeBuffer(bytes), 0, bytes.length);
+                        batch.wrap(Buffers.wrap(bytes), 0, bytes.length);
                         if (partition.check(batch) == ProducerTable.Check.APPEND) {
                             partition.append(batch);
                         }

@@ -2,18 +2,19 @@ package io.tidemark.client.internal;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.ProducerTable;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /** One partition of a {@link FakeCluster}: a log in memory whose end is its high watermark. */
 public final class FakePartition {
     /** A stored batch. */
-    record Stored(long baseOffset, long nextOffset, UnsafeBuffer bytes) {}
+    record Stored(long baseOffset, long nextOffset, MutableDirectBuffer bytes) {}
 
     final UUID topicId;
     public final int partition;
@@ -42,7 +43,7 @@ public final class FakePartition {
         final long base = end;
         final byte[] bytes = new byte[batch.sizeInBytes()];
         batch.buffer().getBytes(batch.index(), bytes);
-        final UnsafeBuffer stored = new UnsafeBuffer(bytes);
+        final MutableDirectBuffer stored = Buffers.wrap(bytes);
         stored.putLong(0, base, ByteOrder.BIG_ENDIAN);
         end += batch.recordCount();
         batches.add(new Stored(base, end, stored));
@@ -59,7 +60,7 @@ public final class FakePartition {
     }
 
     /** Copies whole batches from an offset on, at least one if there is one. */
-    int copyFrom(long offset, int maxBytes, UnsafeBuffer into) {
+    int copyFrom(long offset, int maxBytes, MutableDirectBuffer into) {
         int length = 0;
         for (Stored batch : batches) {
             if (batch.nextOffset > offset) {

@@ -1,6 +1,7 @@
 package io.tidemark.conductor.cluster;
 
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
@@ -11,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory transport whose peers are driven by the test. */
@@ -82,7 +82,7 @@ public final class FakeTransport implements Transport {
 
         /** The peer sends a message. */
         public void receive(byte[] message) {
-            handler.onFrame(this, new Frame().wrap(new UnsafeBuffer(message), 0, message.length, 0));
+            handler.onFrame(this, new Frame().wrap(Buffers.wrap(message), 0, message.length, 0));
             handler.onReadComplete(this);
         }
 
@@ -101,7 +101,7 @@ public final class FakeTransport implements Transport {
         }
 
         int templateIdOf(int index) {
-            return FrameDescriptor.templateId(new UnsafeBuffer(sent.get(index)), 0);
+            return FrameDescriptor.templateId(Buffers.wrap(sent.get(index)), 0);
         }
 
         public boolean isClosed() {

@@ -12,6 +12,7 @@ import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.LogEnd;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -34,7 +35,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 
 /** Broker 1 is controller and sends records to broker 2. */
@@ -90,7 +91,7 @@ class StatePublisherTest implements BrokerLink.Context {
         FakeConnection connection = connect(2, 1);
 
         assertEquals(new Sent(1, 4, true, Map.of()), last(connection));
-        UnsafeBuffer hello = new UnsafeBuffer(connection.sent().get(0));
+        MutableDirectBuffer hello = Buffers.wrap(connection.sent().get(0));
         var decoder = new MessageReader().hello(hello, 0, hello.capacity());
         assertEquals(Role.CONTROLLER.code(), decoder.role());
         assertEquals(4, decoder.controllerEpoch());
@@ -186,7 +187,7 @@ class StatePublisherTest implements BrokerLink.Context {
         byte[] bytes = connection.sent().get(connection.sent().size() - 1);
         List<Integer> partitions = new ArrayList<>();
         for (UpdateStatesRequestDecoder.StatesDecoder state : new MessageReader()
-                .updateStatesRequest(new UnsafeBuffer(bytes), 0, bytes.length)
+                .updateStatesRequest(Buffers.wrap(bytes), 0, bytes.length)
                 .states()) {
             if (state.asksLogEnd() == 1) {
                 partitions.add(state.partition());
@@ -351,7 +352,7 @@ class StatePublisherTest implements BrokerLink.Context {
 
     private static Sent last(FakeConnection connection) {
         byte[] bytes = connection.sent().get(connection.sent().size() - 1);
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        MutableDirectBuffer buffer = Buffers.wrap(bytes);
         UpdateStatesRequestDecoder request = new MessageReader().updateStatesRequest(buffer, 0, bytes.length);
         Sent sent = new Sent(
                 request.correlationId(),

@@ -23,6 +23,7 @@ import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -43,7 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -113,7 +114,7 @@ class FailureDetectorTest implements FailureDetector.Events {
         assertTrue(cluster.entry(MetadataKeys.CONTROLLER).isPresent());
 
         witness.open();
-        UnsafeBuffer hello = new UnsafeBuffer(witness.sent().get(0));
+        MutableDirectBuffer hello = Buffers.wrap(witness.sent().get(0));
         assertEquals(
                 Role.PROBE.code(),
                 new MessageReader().hello(hello, 0, hello.capacity()).role());

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.conductor.cluster.FakeTransport;
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.PeerAddress;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.ConnectionRefusedException;
 import io.tidemark.wire.ErrorCode;
@@ -18,7 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Test;
 
 /** Broker 1 asks whether broker 2 is dead. */
@@ -56,7 +57,7 @@ class PeerProbeTest {
     void shouldProveDeathWhenAnotherIncarnationReplies() {
         probe.connectionLost(2, 7, nowNs);
         transport.last().open();
-        UnsafeBuffer hello = new UnsafeBuffer(transport.last().sent().get(0));
+        MutableDirectBuffer hello = Buffers.wrap(transport.last().sent().get(0));
         var decoder = new MessageReader().hello(hello, 0, hello.capacity());
         assertEquals(Role.PROBE.code(), decoder.role());
         assertEquals(11, decoder.incarnation());

@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import io.tidemark.log.memory.Buffers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.zip.Inflater;
 import java.util.zip.InflaterInputStream;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A record batch, parsed from message format v2 independently of the classes under test.
@@ -56,7 +56,7 @@ record SeenBatch(long base, long next, int epoch, long hash, List<Long> ids) {
         buffer.getBytes(size - packed.length, packed);
         Inflater inflater = new Inflater(true);
         try (InputStream records = new InflaterInputStream(new ByteArrayInputStream(packed), inflater)) {
-            return new UnsafeBuffer(records.readAllBytes());
+            return Buffers.wrap(records.readAllBytes());
         } catch (IOException failed) {
             throw new IllegalStateException("a batch cannot be decompressed: offset=" + bigLong(buffer, 0), failed);
         } finally {

@@ -1,6 +1,7 @@
 package io.tidemark.sim;
 
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
@@ -17,7 +18,6 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a connection. Owned by its transport. */
@@ -513,7 +513,7 @@ final class SimConnection implements Connection {
         }
         // overwrite the frame, to expose handlers that retain it.
         int length = frame.payloadIndex() + frame.payloadLength() - frame.headerIndex();
-        new UnsafeBuffer(frame.buffer(), frame.headerIndex(), length).setMemory(0, length, POISON);
+        Buffers.wrap(frame.buffer(), frame.headerIndex(), length).setMemory(0, length, POISON);
     }
 
     /** Breaks both ends at once and drops the bytes in flight. */

@@ -2,6 +2,7 @@ package io.tidemark.sim;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -9,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +33,7 @@ final class StoredLog {
 
     private final CRC32C checksum = new CRC32C();
     private ByteBuffer bytes = ByteBuffer.allocate(1 << 12);
-    private UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+    private MutableDirectBuffer buffer = Buffers.wrap(bytes);
     private @Nullable FileHandle file;
 
     private List<Long> bases = List.of();
@@ -165,7 +166,7 @@ final class StoredLog {
         int size = size();
         if (size > bytes.capacity()) {
             bytes = ByteBuffer.allocate(2 * size);
-            buffer = new UnsafeBuffer(bytes);
+            buffer = Buffers.wrap(bytes);
         }
         FileHandle open = file;
         if (open == null || open.read(bytes.clear().limit(size), position) < size) {

@@ -4,10 +4,10 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.JvmFlags;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.tools.verify.BatchOpener;
 import io.tidemark.tools.verify.NoCodecException;
 import java.nio.ByteBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Decompresses batches with the log's codecs, which are loaded on first use. Not thread-safe. */
@@ -20,7 +20,7 @@ final class CodecOpener implements BatchOpener {
     public ByteBuffer open(byte[] batch) {
         try {
             return ByteBuffer.wrap(
-                    view().wrap(new UnsafeBuffer(batch), 0, batch.length).recordBytes());
+                    view().wrap(Buffers.wrap(batch), 0, batch.length).recordBytes());
         } catch (MissingCodecException missing) {
             throw new NoCodecException(String.valueOf(missing.getMessage()), missing);
         } catch (InvalidBatchException corrupt) {

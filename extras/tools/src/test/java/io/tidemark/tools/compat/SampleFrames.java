@@ -3,6 +3,7 @@ package io.tidemark.tools.compat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.coordination.Await;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -20,7 +21,6 @@ import java.util.Random;
 import java.util.UUID;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.w3c.dom.Element;
 import org.w3c.dom.Node;
 import org.w3c.dom.NodeList;
@@ -83,7 +83,7 @@ final class SampleFrames {
 
     /** Decodes a frame with the {@link MessageReader} method of the given name into name=value pairs. */
     static List<String> fields(String name, String frame) throws ReflectiveOperationException {
-        DirectBuffer buffer = new UnsafeBuffer(HEX.parseHex(frame));
+        DirectBuffer buffer = Buffers.wrap(HEX.parseHex(frame));
         String text = MessageReader.class
                 .getMethod(name, DirectBuffer.class, int.class, int.class)
                 .invoke(new MessageReader(), buffer, FrameDescriptor.HEADER_OFFSET, headerLength(frame))
@@ -96,7 +96,7 @@ final class SampleFrames {
     }
 
     private static int headerLength(String frame) {
-        return new UnsafeBuffer(HEX.parseHex(frame))
+        return Buffers.wrap(HEX.parseHex(frame))
                 .getInt(FrameDescriptor.HEADER_LENGTH_OFFSET, FrameDescriptor.BYTE_ORDER);
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -230,9 +230,8 @@ class PartitionReaderTest {
 
     private static ByteBuffer open(byte[] batch) {
         try {
-            return ByteBuffer.wrap(new RecordBatch()
-                    .wrap(new UnsafeBuffer(batch), 0, batch.length)
-                    .recordBytes());
+            return ByteBuffer.wrap(
+                    new RecordBatch().wrap(Buffers.wrap(batch), 0, batch.length).recordBytes());
         } catch (InvalidBatchException corrupt) {
             throw new IllegalArgumentException(corrupt.getMessage(), corrupt);
         }

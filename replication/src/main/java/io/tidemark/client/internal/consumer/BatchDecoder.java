@@ -2,7 +2,8 @@ package io.tidemark.client.internal.consumer;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
-import org.agrona.concurrent.UnsafeBuffer;
+import io.tidemark.log.memory.Buffers;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** The batch that a consumer is delivering, with the memory for its copy and its decompressed records. */
@@ -14,7 +15,7 @@ final class BatchDecoder {
     private static final int REUSED_BYTES_MAX = 1024 * 1024;
 
     private final RecordBatch batch = new RecordBatch();
-    private final UnsafeBuffer copy = new UnsafeBuffer(new byte[0]);
+    private final MutableDirectBuffer copy = Buffers.empty();
     private final CurrentRecord view = new CurrentRecord();
     private @Nullable FetchedChunk unfinished;
     private @Nullable RecordCursor cursor;

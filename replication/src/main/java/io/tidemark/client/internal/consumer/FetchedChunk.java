@@ -5,13 +5,14 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.ReceivedBatches;
 import io.tidemark.wire.AbortedRanges;
 import java.util.BitSet;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,7 @@ final class FetchedChunk {
     private final AssignedPartition source;
     private final int generation;
     private final @Nullable UUID topicId;
-    private final UnsafeBuffer buffer;
+    private final MutableDirectBuffer buffer;
     private final int length;
     private final @Nullable TidemarkException failure;
     private final @Nullable LogSlice lease;
@@ -56,7 +57,7 @@ final class FetchedChunk {
     private FetchedChunk(
             AssignedPartition source,
             PrefetchShare share,
-            UnsafeBuffer buffer,
+            MutableDirectBuffer buffer,
             int length,
             @Nullable TidemarkException failure,
             @Nullable LogSlice lease) {
@@ -79,10 +80,10 @@ final class FetchedChunk {
             final PrefetchBudget budget = share.budget();
             final byte[] copy = budget.buffers().take(length, budget.usedBytes().get());
             reply.buffer().getBytes(reply.payloadIndex(), copy, 0, length);
-            chunk = new FetchedChunk(source, share, new UnsafeBuffer(copy), length, null, null);
+            chunk = new FetchedChunk(source, share, Buffers.wrap(copy), length, null, null);
         } else {
             final LogSlice lease = new LogSlice();
-            final UnsafeBuffer view = new UnsafeBuffer(slice.buffer(), slice.index(), slice.length());
+            final MutableDirectBuffer view = Buffers.wrap(slice.buffer(), slice.index(), slice.length());
             chunk = new FetchedChunk(source, share, view, slice.length(), null, lease);
             slice.transferTo(lease);
         }
@@ -93,7 +94,7 @@ final class FetchedChunk {
     }
 
     static FetchedChunk failed(AssignedPartition source, PrefetchShare share, TidemarkException failure) {
-        return new FetchedChunk(source, share, new UnsafeBuffer(EMPTY), 0, failure, null);
+        return new FetchedChunk(source, share, Buffers.wrap(EMPTY), 0, failure, null);
     }
 
     /** A lease counts like a copy, because it may become one. */
@@ -186,7 +187,7 @@ final class FetchedChunk {
         readOffset = batch.nextOffset();
     }
 
-    UnsafeBuffer buffer() {
+    MutableDirectBuffer buffer() {
         return buffer;
     }
 

@@ -7,6 +7,7 @@ import io.tidemark.log.HeaderCursor;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 import io.tidemark.log.RecordHeaders;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.RecordError;
 import java.util.BitSet;
@@ -14,7 +15,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ final class BatchParts {
     /** Further invalid records share a failure, so that a batch of them does not fill the heap with exceptions. */
     private static final int DISTINCT_FAILURES_MAX = 32;
 
-    private final UnsafeBuffer original;
+    private final MutableDirectBuffer original;
     private final long[] offsets;
     private final @Nullable TidemarkException[] failures;
     /** The records that are neither stored nor failed. */
@@ -43,7 +44,7 @@ final class BatchParts {
 
     /** Copies a built batch, which is the current part. */
     BatchParts(BatchBuilder batch) {
-        original = new UnsafeBuffer(new byte[batch.length()]);
+        original = Buffers.wrap(new byte[batch.length()]);
         original.putBytes(0, batch.buffer(), 0, batch.length());
         partCount = batch.recordCount();
         partCountMax = partCount;

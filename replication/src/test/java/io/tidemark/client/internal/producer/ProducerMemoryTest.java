@@ -21,6 +21,7 @@ import io.tidemark.client.internal.FakeCluster;
 import io.tidemark.client.internal.FakePartition;
 import io.tidemark.coordination.Await;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.memory.Buffers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -138,7 +139,7 @@ class ProducerMemoryTest {
         Producer withFutures = producer(config);
         Producer withCallback = producer(config);
         OffsetCallback shared = (topic, number, offset, failure) -> {};
-        UnsafeBuffer value = new UnsafeBuffer(new byte[1]);
+        MutableDirectBuffer value = Buffers.wrap(new byte[1]);
         blockClientThread();
         assertEquals(512, countUntilFull("bufferBytes", () -> {
             var unused = withFutures.send("t", null, new byte[1]);

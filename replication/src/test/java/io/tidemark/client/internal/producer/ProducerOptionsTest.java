@@ -19,6 +19,7 @@ import io.tidemark.client.internal.FakeCluster;
 import io.tidemark.client.internal.FakeCluster.Act;
 import io.tidemark.client.internal.FakePartition;
 import io.tidemark.log.Compression;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -29,7 +30,6 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -128,7 +128,7 @@ class ProducerOptionsTest {
                         .join()
                         .partition());
         producer.sendBuffer("t", ByteBuffer.wrap(new byte[] {0, 1}, 1, 1), ByteBuffer.wrap(value), (t, p, o, e) -> {});
-        producer.sendBuffer("t", new UnsafeBuffer(new byte[] {1}), new UnsafeBuffer(value), (t, p, o, e) -> {});
+        producer.sendBuffer("t", Buffers.wrap(new byte[] {1}), Buffers.wrap(value), (t, p, o, e) -> {});
         producer.flush();
         assertEquals(3, cluster.values(topic.get(1)).size());
     }
