@@ -5,7 +5,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -22,9 +21,8 @@ import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.RemoteRange;
 import io.tidemark.log.write.ActiveSegment;
-import java.util.ArrayDeque;
+import io.tidemark.watchdog.StructureRules;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,7 +51,8 @@ class StructureTest {
             "checkpoint",
             "segment",
             "layout",
-            "values io format codec retention thread");
+            "values io format codec retention thread",
+            "memory");
 
     /** The other classes of the API package are values. */
     private static final Set<String> HANDLES = Set.of(
@@ -149,7 +148,7 @@ class StructureTest {
     @ArchTest
     static void shouldUseOnlyLowerLayers(JavaClasses classes) {
         final List<String> upward = new ArrayList<>();
-        uses(classes)
+        StructureRules.uses(classes)
                 .forEach((user, used) -> used.stream()
                         .filter(other -> layerOf(other) < layerOf(user))
                         .forEach(other -> upward.add(user + " -> " + other)));
@@ -158,15 +157,7 @@ class StructureTest {
 
     @ArchTest
     static void shouldHaveOnlySmallCycles(JavaClasses classes) {
-        final Map<String, Set<String>> uses = uses(classes);
-        final Map<String, Set<String>> reach = new TreeMap<>();
-        uses.keySet().forEach(name -> reach.put(name, reachable(name, uses)));
-        reach.forEach((name, reached) -> {
-            final List<String> cycle = reached.stream()
-                    .filter(other -> reach.get(other).contains(name))
-                    .toList();
-            assertTrue(cycle.size() <= CYCLE_MAX, cycle::toString);
-        });
+        assertEquals(List.of(), StructureRules.cyclesAbove(classes, CYCLE_MAX));
     }
 
     @ArchTest
@@ -181,24 +172,8 @@ class StructureTest {
         CALLERS.forEach((method, callers) -> assertEquals(Set.of(callers.split(" ")), found.get(method), method));
     }
 
-    /** Returns the dependencies between top-level classes, by their names within the module. */
-    private static Map<String, Set<String>> uses(JavaClasses classes) {
-        final Map<String, Set<String>> uses = new TreeMap<>();
-        for (final JavaClass type : classes) {
-            final Set<String> used = uses.computeIfAbsent(nameOf(type), name -> new TreeSet<>());
-            type.getDirectDependenciesFromSelf().stream()
-                    .map(dependency -> dependency.getTargetClass().getBaseComponentType())
-                    .filter(target -> target.getName().startsWith(ROOT))
-                    .forEach(target -> used.add(nameOf(target)));
-        }
-        return uses;
-    }
-
-    private static String nameOf(JavaClass type) {
-        return type.getName().substring(ROOT.length()).replaceFirst("[$].*", "");
-    }
-
-    private static int layerOf(String name) {
+    private static int layerOf(String className) {
+        final String name = className.substring(ROOT.length());
         final String part = name.contains(".")
                 ? name.substring(0, name.indexOf('.'))
                 : HANDLES.contains(name) ? "handles" : "values";
@@ -208,14 +183,5 @@ class StructureTest {
             }
         }
         throw new AssertionError("add the package to the layers: " + name);
-    }
-
-    private static Set<String> reachable(String from, Map<String, Set<String>> uses) {
-        final Set<String> reached = new TreeSet<>(uses.get(from));
-        final Deque<String> pending = new ArrayDeque<>(reached);
-        while (!pending.isEmpty()) {
-            uses.get(pending.pop()).stream().filter(reached::add).forEach(pending::push);
-        }
-        return reached;
     }
 }
