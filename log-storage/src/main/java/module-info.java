@@ -1,6 +1,7 @@
 /** A segmented, memory-mapped commit log on one disk, in the batch format of Kafka. */
 module io.tidemark.log {
     requires transitive org.agrona;
+    requires jdk.unsupported;
     requires static transitive org.jspecify;
     requires static com.github.luben.zstd_jni;
     requires static org.lz4.java;

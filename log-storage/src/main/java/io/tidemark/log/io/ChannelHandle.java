@@ -2,9 +2,9 @@ package io.tidemark.log.io;
 
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.internal.WholeTransfer;
+import io.tidemark.log.memory.NativeMemory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
@@ -13,7 +13,6 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import org.agrona.IoUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -256,9 +255,8 @@ final class ChannelHandle implements FileHandle {
     public MappedFile map(int size, boolean writable) throws IOException {
         final FileChannel.MapMode mapMode = writable ? FileChannel.MapMode.READ_WRITE : FileChannel.MapMode.READ_ONLY;
         try {
-            final MappedByteBuffer mapping =
-                    despiteInterrupts(current -> UninterruptibleMap.map(current, mapMode, size));
-            return new MappedFile(mapping, () -> IoUtil.unmap(mapping));
+            final NativeMemory mapping = despiteInterrupts(current -> UninterruptibleMap.map(current, mapMode, size));
+            return new MappedFile(mapping.bytes(), mapping::close);
         } catch (final ClosedChannelException e) {
             throw e;
         } catch (final IOException e) {

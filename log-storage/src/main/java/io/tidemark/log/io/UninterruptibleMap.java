@@ -1,8 +1,8 @@
 package io.tidemark.log.io;
 
+import io.tidemark.log.memory.NativeMemory;
 import io.tidemark.log.thread.Runner;
 import java.io.IOException;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ final class UninterruptibleMap implements Runnable {
     private final FileChannel channel;
     private final FileChannel.MapMode mode;
     private final int size;
-    private @Nullable MappedByteBuffer mapping;
+    private @Nullable NativeMemory mapping;
     private @Nullable Throwable failure;
 
     private UninterruptibleMap(FileChannel channel, FileChannel.MapMode mode, int size) {
@@ -28,9 +28,9 @@ final class UninterruptibleMap implements Runnable {
     }
 
     /** Maps the start of a file. Any helper thread has ended when this returns. */
-    static MappedByteBuffer map(FileChannel channel, FileChannel.MapMode mode, int size) throws IOException {
+    static NativeMemory map(FileChannel channel, FileChannel.MapMode mode, int size) throws IOException {
         if (Thread.currentThread().getName().startsWith(OWN_THREAD)) {
-            return channel.map(mode, 0, size);
+            return NativeMemory.map(channel, mode, size);
         }
         final UninterruptibleMap call = new UninterruptibleMap(channel, mode, size);
         final Thread helper = new Runner("mmap-for-tidemark", Runner.DETACHED).newThread(call);
@@ -38,7 +38,7 @@ final class UninterruptibleMap implements Runnable {
             helper.start();
         } catch (final OutOfMemoryError noThreadAvailable) {
             // A possible leak is better than a failed log.
-            return channel.map(mode, 0, size);
+            return NativeMemory.map(channel, mode, size);
         }
         Runner.join(helper);
         return call.result();
@@ -47,13 +47,13 @@ final class UninterruptibleMap implements Runnable {
     @Override
     public void run() {
         try {
-            mapping = channel.map(mode, 0, size);
+            mapping = NativeMemory.map(channel, mode, size);
         } catch (final IOException | RuntimeException | Error e) {
             failure = e;
         }
     }
 
-    private MappedByteBuffer result() throws IOException {
+    private NativeMemory result() throws IOException {
         if (failure instanceof IOException e) {
             throw e;
         }

@@ -5,6 +5,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.internal.ScratchFile;
+import io.tidemark.log.memory.NativeMemory;
 import io.tidemark.log.upload.BlockIndex;
 import io.tidemark.log.upload.DamagedObjectException;
 import io.tidemark.log.upload.Entry;
@@ -14,13 +15,11 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32C;
-import org.agrona.IoUtil;
 import org.jspecify.annotations.Nullable;
 
 /** Downloads and verifies the blocks of an archive's objects, ahead of a reader that goes forward. Thread-safe. */
@@ -110,7 +109,7 @@ final class Blocks {
 
     private MappedFile openLarge(Entry entry, BlockIndex index, int number) throws IOException {
         final CRC32C crc = new CRC32C();
-        final MappedByteBuffer copy;
+        final NativeMemory copy;
         try (InputStream in = EntryTree.open(store, entry, index.position(number), index.length(number))) {
             copy = ScratchFile.map(index.length(number), (position, into, length) -> {
                 try {
@@ -126,10 +125,10 @@ final class Blocks {
             throw e.getCause();
         }
         if ((int) crc.getValue() != index.crc(number)) {
-            IoUtil.unmap(copy);
+            copy.close();
             throw new DamagedObjectException("corrupt", store, entry);
         }
-        return new MappedFile(copy, () -> IoUtil.unmap(copy));
+        return new MappedFile(copy.bytes(), copy::close);
     }
 
     /** Records a read up to the end of a block. If it continues an earlier one, downloads what follows. */

@@ -4,11 +4,10 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.internal.ScratchFile;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.memory.NativeMemory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import org.agrona.DirectBuffer;
-import org.agrona.IoUtil;
 
 /**
  * Takes the place of a segment's mapping where files are not mapped. Accessors throw {@link StorageException} if the
@@ -50,9 +49,9 @@ public final class FileView extends FileWindow {
 
     private MappedFile leaseOutsideHeap(int position, int length) {
         try {
-            final MappedByteBuffer copy =
+            final NativeMemory copy =
                     ScratchFile.map(length, (at, into, count) -> source.read(position + at, into, count));
-            return new MappedFile(copy, () -> IoUtil.unmap(copy));
+            return new MappedFile(copy.bytes(), copy::close);
         } catch (final IOException e) {
             throw new StorageException(
                     "batches cannot be copied to a temporary file: file=" + segment.path() + ", sizeBytes=" + length

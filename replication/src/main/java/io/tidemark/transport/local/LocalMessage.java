@@ -2,12 +2,12 @@ package io.tidemark.transport.local;
 
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.memory.NativeMemory;
 import io.tidemark.transport.Frame;
-import java.nio.ByteBuffer;
 import org.agrona.BitUtil;
-import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A pooled request or reply of an in-process connection. It has one owner at a time: the sender until it is published,
@@ -25,6 +25,7 @@ public final class LocalMessage {
     private final LogSlice lease = new LogSlice();
     private final Frame frame = new Frame();
     private LocalChannel channel;
+    private @Nullable NativeMemory direct;
 
     LocalMessage(LocalChannel channel, MessagePool pool) {
         this.channel = channel;
@@ -72,7 +73,8 @@ public final class LocalMessage {
             if (MessagePool.isSmall(size)) {
                 buffer.wrap(new byte[BitUtil.findNextPositivePowerOfTwo(size)]);
             } else if (pool.usesDirectMemory()) {
-                buffer.wrap(ByteBuffer.allocateDirect(BitUtil.align(size, DIRECT_ALIGNMENT)));
+                direct = NativeMemory.allocate(BitUtil.align(size, DIRECT_ALIGNMENT));
+                buffer.wrap(direct.bytes());
             } else {
                 buffer.wrap(new byte[size]);
             }
@@ -88,10 +90,10 @@ public final class LocalMessage {
     }
 
     void free() {
-        ByteBuffer direct = buffer.byteBuffer();
         buffer.wrap(EMPTY);
         if (direct != null) {
-            BufferUtil.free(direct);
+            direct.close();
+            direct = null;
         }
     }
 }

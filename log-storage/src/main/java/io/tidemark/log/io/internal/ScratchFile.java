@@ -1,8 +1,8 @@
 package io.tidemark.log.io.internal;
 
+import io.tidemark.log.memory.NativeMemory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -22,7 +22,7 @@ public final class ScratchFile {
     private ScratchFile() {}
 
     /** Returns a read-only mapping of a new file. Completes despite interrupts, and keeps the interrupt flag. */
-    public static MappedByteBuffer map(int length, Source source) throws IOException {
+    public static NativeMemory map(int length, Source source) throws IOException {
         boolean isInterrupted = false;
         try {
             while (true) {
@@ -40,7 +40,7 @@ public final class ScratchFile {
         }
     }
 
-    private static MappedByteBuffer write(int length, Source source) throws IOException {
+    private static NativeMemory write(int length, Source source) throws IOException {
         try (FileChannel file = FileChannel.open(
                 Files.createTempFile("tidemark-", ".slice"),
                 StandardOpenOption.READ,
@@ -53,7 +53,7 @@ public final class ScratchFile {
                 source.read(at, chunk, bytes);
                 at += WholeTransfer.run(file::write, ByteBuffer.wrap(chunk, 0, bytes), at);
             }
-            return file.map(FileChannel.MapMode.READ_ONLY, 0, length);
+            return NativeMemory.map(file, FileChannel.MapMode.READ_ONLY, length);
         }
     }
 }

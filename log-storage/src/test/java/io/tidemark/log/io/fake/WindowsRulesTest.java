@@ -12,16 +12,15 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.memory.NativeMemory;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -263,8 +262,7 @@ class WindowsRulesTest {
             return;
         }
         try (FileChannel file = FileChannel.open(file(), READ, isWritable ? WRITE : READ)) {
-            final MappedByteBuffer mapping = file.map(isWritable ? MapMode.READ_WRITE : MapMode.READ_ONLY, 0, size);
-            held.add(() -> IoUtil.unmap(mapping));
+            held.add(NativeMemory.map(file, isWritable ? MapMode.READ_WRITE : MapMode.READ_ONLY, size)::close);
         }
     }
 

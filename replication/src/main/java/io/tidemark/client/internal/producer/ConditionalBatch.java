@@ -4,10 +4,9 @@ import io.tidemark.client.AppendCondition;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Compression;
-import java.nio.ByteBuffer;
+import io.tidemark.log.memory.NativeMemory;
 import java.util.List;
 import java.util.Objects;
-import org.agrona.BufferUtil;
 
 /** The validated and copied arguments of a conditional append. */
 record ConditionalBatch(
@@ -42,8 +41,8 @@ record ConditionalBatch(
             List<ProducerRecord> records,
             int bytes,
             long nowMs) {
-        final ByteBuffer memory = ByteBuffer.allocateDirect(bytes);
-        final BatchBuilder builder = new BatchBuilder(memory);
+        final NativeMemory memory = NativeMemory.allocate(bytes);
+        final BatchBuilder builder = new BatchBuilder(memory.bytes());
         for (ProducerRecord record : records) {
             builder.append(
                     Objects.requireNonNullElse(record.timestamp(), nowMs),
@@ -52,7 +51,7 @@ record ConditionalBatch(
                     record.headers());
         }
         // The buffer is not a component, because hashCode would read it after it is freed.
-        return new ConditionalBatch(topic, partition, condition, builder, () -> BufferUtil.free(memory));
+        return new ConditionalBatch(topic, partition, condition, builder, memory::close);
     }
 
     /** Idempotent. The batch must not be built or sent afterwards. */

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.producer;
 
+import io.tidemark.log.memory.NativeMemory;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -27,7 +28,10 @@ public record HostMemory(long heapBytes, long directBytes, LongSupplier directUs
             final List<String> options = ManagementFactory.getRuntimeMXBean().getInputArguments();
             for (BufferPoolMXBean pool : ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class)) {
                 if (pool.getName().equals("direct")) {
-                    return new HostMemory(heapBytes, directLimit(options, heapBytes), pool::getMemoryUsed);
+                    return new HostMemory(
+                            heapBytes,
+                            directLimit(options, heapBytes),
+                            () -> pool.getMemoryUsed() + NativeMemory.uncountedBytes());
                 }
             }
         } catch (LinkageError | SecurityException | NumberFormatException e) {

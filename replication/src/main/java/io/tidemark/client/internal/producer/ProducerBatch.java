@@ -6,14 +6,13 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientMetrics;
 import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.memory.NativeMemory;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.RecordError;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
-import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +39,7 @@ final class ProducerBatch {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerBatch.class);
     private static final int CALLBACKS_MIN = 16;
 
-    private final ByteBuffer memory;
+    private final NativeMemory memory;
     private final BatchBuilder builder;
     /** By record. Null repeats the previous callback, which saves the garbage collector's write barrier. */
     private @Nullable OffsetCallback[] callbacks = new OffsetCallback[CALLBACKS_MIN];
@@ -89,21 +88,21 @@ final class ProducerBatch {
 
     ProducerBatch(int capacityBytes, int distinctCallbacksMax) {
         this.distinctCallbacksMax = distinctCallbacksMax;
-        memory = ByteBuffer.allocateDirect(capacityBytes);
-        builder = new BatchBuilder(memory);
+        memory = NativeMemory.allocate(capacityBytes);
+        builder = new BatchBuilder(memory.bytes());
     }
 
     /** Frees the memory. The batch must not be used afterwards. */
     void free() {
         try {
-            BufferUtil.free(memory);
+            memory.close();
         } catch (VirtualMachineError e) {
             // The garbage collector frees it.
         }
     }
 
     int capacity() {
-        return memory.capacity();
+        return memory.bytes().capacity();
     }
 
     /** Sets the size up to which records are added after the first. At most the capacity. */

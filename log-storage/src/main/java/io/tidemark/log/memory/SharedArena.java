@@ -1,0 +1,115 @@
+package io.tidemark.log.memory;
+
+import static java.lang.invoke.MethodType.methodType;
+
+import java.io.IOException;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.ref.Cleaner;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.concurrent.atomic.AtomicLong;
+import org.agrona.LangUtil;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A shared {@code java.lang.foreign.Arena} with one segment, through method handles because the code compiles for JDK
+ * 17. Closing one takes a handshake with every thread of the JVM, so callers should reuse their memory.
+ */
+final class SharedArena {
+    private static final MethodHandle OF_SHARED;
+    private static final MethodHandle ALLOCATE;
+    private static final MethodHandle MAP;
+    private static final MethodHandle AS_BYTE_BUFFER;
+
+    /** The JDK never releases an arena that nobody closes. */
+    private static final Cleaner FORGOTTEN = Cleaner.create();
+
+    private static final AtomicLong ALLOCATED_BYTES = new AtomicLong();
+
+    static {
+        try {
+            final MethodHandles.Lookup lookup = MethodHandles.publicLookup();
+            final Class<?> arena = Class.forName("java.lang.foreign.Arena");
+            final Class<?> segment = Class.forName("java.lang.foreign.MemorySegment");
+            OF_SHARED = lookup.findStatic(arena, "ofShared", methodType(arena));
+            ALLOCATE = lookup.findVirtual(arena, "allocate", methodType(segment, long.class));
+            MAP = lookup.findVirtual(
+                    FileChannel.class,
+                    "map",
+                    methodType(segment, FileChannel.MapMode.class, long.class, long.class, arena));
+            AS_BYTE_BUFFER = lookup.findVirtual(segment, "asByteBuffer", methodType(ByteBuffer.class));
+        } catch (final ReflectiveOperationException e) {
+            throw new ExceptionInInitializerError(e);
+        }
+    }
+
+    private final AutoCloseable arena;
+    private final int allocatedBytes;
+    private Cleaner.@Nullable Cleanable registration;
+    private boolean isClosed;
+
+    @FunctionalInterface
+    private interface SegmentSource {
+        Object createIn(AutoCloseable arena) throws Throwable;
+    }
+
+    private SharedArena(AutoCloseable arena, int allocatedBytes) {
+        this.arena = arena;
+        this.allocatedBytes = allocatedBytes;
+        ALLOCATED_BYTES.addAndGet(allocatedBytes);
+    }
+
+    static NativeMemory allocate(int size) {
+        return open(size, arena -> ALLOCATE.invoke(arena, (long) size));
+    }
+
+    static NativeMemory map(FileChannel channel, FileChannel.MapMode mode, int size) throws IOException {
+        return open(0, arena -> MAP.invoke(channel, mode, 0L, (long) size, arena));
+    }
+
+    static long allocatedBytes() {
+        return ALLOCATED_BYTES.get();
+    }
+
+    /** Passes on whatever the source throws, including an {@link IOException}. */
+    private static NativeMemory open(int allocatedBytes, SegmentSource source) {
+        SharedArena owner = null;
+        try {
+            owner = new SharedArena((AutoCloseable) OF_SHARED.invoke(), allocatedBytes);
+            final Object segment = source.createIn(owner.arena);
+            owner.closeWhenUnreachable(segment);
+            return new NativeMemory((ByteBuffer) AS_BYTE_BUFFER.invoke(segment), owner);
+        } catch (final Throwable e) {
+            if (owner != null) {
+                owner.close();
+            }
+            LangUtil.rethrowUnchecked(e);
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Every view refers to the segment, but a view of a read-only buffer does not refer to that buffer. */
+    private synchronized void closeWhenUnreachable(Object segment) {
+        registration = FORGOTTEN.register(segment, this::close);
+    }
+
+    synchronized void close() {
+        if (isClosed) {
+            return;
+        }
+        try {
+            arena.close();
+        } catch (final IllegalStateException inUse) {
+            // Another thread has passed a view to the operating system. The registration releases the memory later.
+            return;
+        } catch (final Exception e) {
+            LangUtil.rethrowUnchecked(e);
+        }
+        isClosed = true;
+        ALLOCATED_BYTES.addAndGet(-allocatedBytes);
+        if (registration != null) {
+            registration.clean();
+        }
+    }
+}
