@@ -11,7 +11,6 @@ import io.netty.channel.DefaultChannelPromise;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -44,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A TCP transport that runs Netty's event loop on the owner's thread, inside {@link #poll()} and {@link #park(long)}.
- * Uses native epoll if available, otherwise NIO. Starts threads only for name lookups and TLS handshakes, and holds
- * no direct memory after {@link #close()}.
+ * Uses native epoll or NIO, as {@link EpollChoice} says. Starts threads only for name lookups and TLS handshakes, and
+ * holds no direct memory after {@link #close()}.
  *
  * <p>Netty's own wake-up is lost if no thread is waiting. A wake-up therefore queues a task and also sets a flag that
  * only {@link #park(long)} clears, because {@link #poll()} may consume the task.
@@ -66,7 +65,7 @@ public final class NettyTransport implements Transport {
 
     private final String name;
     private final int frameLengthMax;
-    private final boolean epoll = Epoll.isAvailable();
+    private final boolean epoll = EpollChoice.IS_EPOLL;
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, true);
     private final ChunkPool chunks;
     private final ReplyBuffers replyBuffers;
