@@ -62,7 +62,6 @@ public final class BatchBuilder {
      * @throws IllegalArgumentException if it is smaller than a batch header or not direct
      */
     public BatchBuilder(ByteBuffer memory) {
-        JvmFlags.require();
         if (memory.capacity() < BatchDescriptor.HEADER_LENGTH || !memory.isDirect()) {
             throw new IllegalArgumentException(
                     "memory for batches must be direct and large enough for a header: capacityBytes="

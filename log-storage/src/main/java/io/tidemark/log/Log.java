@@ -183,7 +183,6 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the directory holds no standalone log or cannot be read
      */
     public static ReadOnlyLog openReadOnly(Path dir) {
-        JvmFlags.require();
         return new ReadOnlyLog(new SystemFileSystem(), dir, SystemNanoClock.INSTANCE);
     }
 
@@ -199,7 +198,6 @@ public final class Log implements AutoCloseable {
 
     /** Like {@link #verify(Path)}, and reports its progress. */
     public static SalvageReport verify(Path dir, SalvageProgress progress) {
-        JvmFlags.require();
         return StoreSalvage.run(new SystemFileSystem(), dir, true, progress);
     }
 
@@ -212,7 +210,6 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the directory cannot be read
      */
     public static Set<Path> staleFiles(Path logDir) {
-        JvmFlags.require();
         return StoreSalvage.staleFiles(new SystemFileSystem(), logDir);
     }
 
@@ -234,7 +231,6 @@ public final class Log implements AutoCloseable {
 
     /** Like {@link #salvage(Path)}, and reports its progress. */
     public static SalvageReport salvage(Path dir, SalvageProgress progress) {
-        JvmFlags.require();
         return StoreSalvage.run(new SystemFileSystem(), dir, false, progress);
     }
 
@@ -282,7 +278,6 @@ public final class Log implements AutoCloseable {
      * @return a report for each log
      */
     public static List<BackupReport> backup(Path source, Path dir) {
-        JvmFlags.require();
         return Backups.of(new SystemFileSystem(), source, dir);
     }
 

@@ -65,7 +65,6 @@ public final class LogRuntime {
 
     /** A store with other limits than the runtime's has budgets of its own. */
     LogStore openStore(Path dir, LogStoreConfig storeConfig) {
-        JvmFlags.require();
         final StoreBudgets used = budgets.matches(storeConfig) ? budgets : new StoreBudgets(storeConfig);
         return LogStore.open(
                 dir,

@@ -177,10 +177,8 @@ public final class LogStore implements AutoCloseable {
      * @param config settings
      * @return the store
      * @throws StorageException if the directory is in use, cannot be written or is corrupt
-     * @throws IllegalStateException if the JVM lacks the flag that Agrona needs
      */
     public static LogStore open(Path dir, LogStoreConfig config) {
-        JvmFlags.require();
         return open(dir, config, new SystemFileSystem(), SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE);
     }
 
@@ -194,7 +192,6 @@ public final class LogStore implements AutoCloseable {
      * @param nanoClock monotonic clock; measures ages
      * @return the store
      * @throws StorageException if the directory is in use, cannot be written or is corrupt
-     * @throws IllegalStateException if the JVM lacks the flag that Agrona needs
      */
     public static LogStore open(
             Path dir, LogStoreConfig config, FileSystem fileSystem, EpochClock epochClock, NanoClock nanoClock) {
@@ -210,7 +207,6 @@ public final class LogStore implements AutoCloseable {
 
     static LogStore open(Path dir, LogStoreConfig config, Host host) {
         Objects.requireNonNull(dir, "dir");
-        JvmFlags.require();
         final FileSystem files = WindowsFileSystem.adapt(host.fileSystem());
         final DirectoryOwnership lock = StoreLock.take(files, dir);
         try {
@@ -235,7 +231,6 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if the directory is in use, missing or corrupt
      */
     public static LogStore openDryRun(Path dir) {
-        JvmFlags.require();
         return open(
                 dir,
                 LogStoreConfig.defaults(),

@@ -1,15 +1,12 @@
 package io.tidemark.log;
 
-import static java.nio.ByteOrder.BIG_ENDIAN;
-
 import io.tidemark.log.codec.Decompressor;
 import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.format.RawMemory;
 import io.tidemark.log.format.RecordFields;
 import io.tidemark.log.memory.Buffers;
-import java.nio.ByteOrder;
+import io.tidemark.log.memory.RawMemory;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * the batch. The cursor of a tail is valid until the tail moves; see {@link LogTail#record()}.
  */
 public final class RecordCursor {
-    private static final boolean IS_BIG_ENDIAN = ByteOrder.nativeOrder() == BIG_ENDIAN;
     private static final int NOT_PLAIN =
             BatchDescriptor.COMPRESSION_MASK | BatchDescriptor.TRANSACTIONAL_MASK | BatchDescriptor.CONTROL_MASK;
 
@@ -120,24 +116,24 @@ public final class RecordCursor {
         if (end - index < BatchDescriptor.HEADER_LENGTH) {
             return -1;
         }
-        final byte[] array = batches.byteArray();
-        final long at = batches.addressOffset() + index;
-        final long base = longAt(array, at + BatchDescriptor.BASE_OFFSET);
-        final int length = intAt(array, at + BatchDescriptor.LENGTH);
-        final int attributes = RawMemory.getByte(array, at + BatchDescriptor.ATTRIBUTES + 1);
-        final int last = intAt(array, at + BatchDescriptor.LAST_OFFSET_DELTA);
-        final int count = intAt(array, at + BatchDescriptor.RECORD_COUNT);
+        final Object memory = RawMemory.base(batches);
+        final long at = RawMemory.address(batches) + index;
+        final long base = RawMemory.getLong(memory, at + BatchDescriptor.BASE_OFFSET);
+        final int length = RawMemory.getInt(memory, at + BatchDescriptor.LENGTH);
+        final int attributes = RawMemory.getByte(memory, at + BatchDescriptor.ATTRIBUTES + 1);
+        final int last = RawMemory.getInt(memory, at + BatchDescriptor.LAST_OFFSET_DELTA);
+        final int count = RawMemory.getInt(memory, at + BatchDescriptor.RECORD_COUNT);
         final boolean isStamped = (attributes & BatchDescriptor.TIMESTAMP_TYPE_MASK) != 0;
-        final long timestamp =
-                longAt(array, at + (isStamped ? BatchDescriptor.MAX_TIMESTAMP : BatchDescriptor.BASE_TIMESTAMP));
+        final long timestamp = RawMemory.getLong(
+                memory, at + (isStamped ? BatchDescriptor.MAX_TIMESTAMP : BatchDescriptor.BASE_TIMESTAMP));
         if (length < BatchDescriptor.HEADER_LENGTH - BatchDescriptor.LENGTH_OVERHEAD
                 || length > end - index - BatchDescriptor.LENGTH_OVERHEAD
-                || RawMemory.getByte(array, at + BatchDescriptor.MAGIC) != BatchDescriptor.MAGIC_VALUE
+                || RawMemory.getByte(memory, at + BatchDescriptor.MAGIC) != BatchDescriptor.MAGIC_VALUE
                 || (attributes & NOT_PLAIN) != 0
                 || count < 1
                 || count - 1 > last
                 || base < offsetMin
-                || !hasValidProducer(array, at)) {
+                || !hasValidProducer(memory, at)) {
             return -1;
         }
         final int batchEnd = index + BatchDescriptor.LENGTH_OVERHEAD + length;
@@ -160,22 +156,12 @@ public final class RecordCursor {
         return base + first;
     }
 
-    private static boolean hasValidProducer(byte @Nullable [] array, long at) {
-        final long id = longAt(array, at + BatchDescriptor.PRODUCER_ID);
+    private static boolean hasValidProducer(@Nullable Object memory, long at) {
+        final long id = RawMemory.getLong(memory, at + BatchDescriptor.PRODUCER_ID);
         return id == -1
                 || (id >= 0
-                        && RawMemory.getByte(array, at + BatchDescriptor.PRODUCER_EPOCH) >= 0
-                        && intAt(array, at + BatchDescriptor.BASE_SEQUENCE) >= -1);
-    }
-
-    private static int intAt(byte @Nullable [] array, long at) {
-        final int bits = RawMemory.getInt(array, at);
-        return IS_BIG_ENDIAN ? bits : Integer.reverseBytes(bits);
-    }
-
-    private static long longAt(byte @Nullable [] array, long at) {
-        final long bits = RawMemory.getLong(array, at);
-        return IS_BIG_ENDIAN ? bits : Long.reverseBytes(bits);
+                        && RawMemory.getByte(memory, at + BatchDescriptor.PRODUCER_EPOCH) >= 0
+                        && RawMemory.getInt(memory, at + BatchDescriptor.BASE_SEQUENCE) >= -1);
     }
 
     /** Skips the remaining records. */

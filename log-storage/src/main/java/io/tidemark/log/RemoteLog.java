@@ -47,7 +47,6 @@ public final class RemoteLog implements AutoCloseable {
     private OnCorruption onCorruption = OnCorruption.FAIL;
 
     private RemoteLog(RemoteConfig config) {
-        JvmFlags.require();
         location = config.location();
         access = new RemoteAccess(() -> config, new SystemFileSystem(), null);
     }

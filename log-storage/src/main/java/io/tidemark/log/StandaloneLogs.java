@@ -16,7 +16,6 @@ final class StandaloneLogs {
         Objects.requireNonNull(storeConfig, "storeConfig");
         DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, DirectoryLayout.STANDALONE);
         if (config.onCorruption() == OnCorruption.SALVAGE) {
-            JvmFlags.require();
             StoreSalvage.prepare(new SystemFileSystem(), dir);
         }
         return open(runtime.openStore(dir, storeConfig), config, isShared);

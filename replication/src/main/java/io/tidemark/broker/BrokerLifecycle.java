@@ -14,7 +14,6 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.Endpoint;
-import io.tidemark.log.JvmFlags;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.SystemFileSystem;
@@ -102,7 +101,6 @@ final class BrokerLifecycle {
      * @throws BrokerStartException if a component cannot start; the caller must then call {@link #close}
      */
     int start(Optional<Coordination> shared) {
-        requireJvmFlags();
         isStoreShared = shared.isPresent();
         MemoryDefaults.warning(config)
                 .ifPresent(details ->
@@ -350,14 +348,6 @@ final class BrokerLifecycle {
         step("close the coordination client", () -> done(stores::closeAll));
         step("stop the coordination server", () -> done(embedded::close));
         http().ifPresent(server -> step("stop the HTTP server", () -> done(server::close)));
-    }
-
-    private void requireJvmFlags() {
-        try {
-            JvmFlags.require();
-        } catch (IllegalStateException missing) {
-            throw new BrokerStartException(String.valueOf(missing.getMessage()), missing);
-        }
     }
 
     private void openSecurity() {

@@ -1,7 +1,6 @@
 package io.tidemark.client;
 
 import io.tidemark.client.internal.TidemarkClient;
-import io.tidemark.log.JvmFlags;
 import io.tidemark.metrics.Metric;
 import java.time.Duration;
 import java.util.List;
@@ -47,10 +46,8 @@ public interface Client extends AutoCloseable {
      * @return the client, to be closed by the caller
      * @throws BrokersUnreachableException if no broker replies within {@link ClientConfig#connectTimeout()}
      * @throws IllegalArgumentException if the target is malformed
-     * @throws IllegalStateException if a required JVM flag is missing; the message names it
      */
     static Client connect(String target, ClientConfig config) {
-        JvmFlags.require();
         return TidemarkClient.connect(target, config);
     }
 

@@ -1,9 +1,9 @@
 package io.tidemark.conductor;
 
+import io.tidemark.log.thread.BoundedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 
 /**
  * A non-blocking FIFO queue of commands for an agent. Its users limit their work in flight (one proposal per partition,
@@ -17,7 +17,7 @@ public final class ConductorQueue implements Executor {
     static final int CAPACITY = 64 * 1024;
 
     private final String owner;
-    private final ManyToOneConcurrentArrayQueue<Runnable> commands;
+    private final BoundedQueue<Runnable> commands;
     private volatile Runnable wakeUp = () -> {};
     private volatile boolean hasOverflowed;
     private volatile boolean isClosed;
@@ -25,7 +25,7 @@ public final class ConductorQueue implements Executor {
 
     public ConductorQueue(String owner, int capacity) {
         this.owner = owner;
-        this.commands = new ManyToOneConcurrentArrayQueue<>(capacity);
+        this.commands = new BoundedQueue<>(capacity);
     }
 
     /** Sets the thread-safe task that wakes the agent, which must not park before this call. */

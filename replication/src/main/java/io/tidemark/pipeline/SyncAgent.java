@@ -2,6 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.thread.BoundedQueue;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.internal.LatencyRecorder;
 import java.util.LinkedList;
@@ -9,7 +10,6 @@ import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.OneToOneConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +31,7 @@ public final class SyncAgent implements Agent {
     private final LaneProxy lane;
     private final NanoClock clock;
     private final LatencyRecorder latency = new LatencyRecorder();
-    private final OneToOneConcurrentArrayQueue<LanePartition> queue = new OneToOneConcurrentArrayQueue<>(QUEUE_MAX);
+    private final BoundedQueue<LanePartition> queue = new BoundedQueue<>(QUEUE_MAX);
     /** Requests that found no free file descriptor. An ArrayDeque would lose them if it could not grow. */
     @SuppressWarnings("JdkObsolete")
     private final Queue<LanePartition> deferred = new LinkedList<>();

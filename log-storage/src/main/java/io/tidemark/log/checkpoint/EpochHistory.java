@@ -87,11 +87,11 @@ public final class EpochHistory {
             final MappedFile mapping = size == 0 ? null : segment.acquire();
             if (mapping != null) {
                 try {
-                    final int edge = logDir.edgeOf(segment, mapping.buffer(), offset);
-                    final int at = edge >= 0 ? edge : segment.positionOf(mapping.buffer(), offset, size);
+                    final int edge = logDir.edgeOf(segment, mapping.contents(), offset);
+                    final int at = edge >= 0 ? edge : segment.positionOf(mapping.contents(), offset, size);
                     if (at < size) {
-                        foundBase = BatchDescriptor.baseOffset(mapping.buffer(), at);
-                        foundEpoch = BatchDescriptor.leaderEpoch(mapping.buffer(), at);
+                        foundBase = BatchDescriptor.baseOffset(mapping.contents(), at);
+                        foundEpoch = BatchDescriptor.leaderEpoch(mapping.contents(), at);
                         return true;
                     }
                 } finally {

@@ -97,11 +97,11 @@ public final class ClosedSegments {
             if (mapping == null) {
                 return false;
             }
-            final int at = segment.positionOf(mapping.buffer(), start, segment.size());
+            final int at = segment.positionOf(mapping.contents(), start, segment.size());
             if (at == segment.size()) {
                 return false;
             }
-            final long baseOffset = BatchDescriptor.baseOffset(mapping.buffer(), at);
+            final long baseOffset = BatchDescriptor.baseOffset(mapping.contents(), at);
             // After a gap, the lookup may have passed over a batch whose base offset was lowered.
             return (baseOffset <= start || settings.config().cleanupPolicy().compacts())
                     && scrubber.skipTo(at, baseOffset);

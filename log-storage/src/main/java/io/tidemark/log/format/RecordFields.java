@@ -1,5 +1,6 @@
 package io.tidemark.log.format;
 
+import io.tidemark.log.memory.RawMemory;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +70,7 @@ public final class RecordFields {
     public int read(DirectBuffer buffer, int index, int limit, int deltaMin, int deltaMax, boolean isTrusted) {
         final int end = index < 0 || limit > buffer.capacity()
                 ? UNCOMMON
-                : readCommon(buffer.byteArray(), buffer.addressOffset(), index, limit, isTrusted);
+                : readCommon(RawMemory.base(buffer), RawMemory.address(buffer), index, limit, isTrusted);
         return end >= 0 && offsetDelta >= deltaMin && offsetDelta <= deltaMax
                 ? end
                 : readAny(buffer, index, limit, deltaMin, deltaMax);
@@ -80,28 +81,28 @@ public final class RecordFields {
      * negative number for any other bytes, valid or not. Branches per varint size predict well, so that no load waits
      * for the previous one.
      *
-     * @param array with {@code address}, the memory of a buffer that has the range from the index to the limit
+     * @param memory with {@code address}, the bytes of a buffer that has the range from the index to the limit
      */
-    private int readCommon(byte @Nullable [] array, long address, int index, int limit, boolean isTrusted) {
+    private int readCommon(@Nullable Object memory, long address, int index, int limit, boolean isTrusted) {
         if (limit - index < PREFIX_BYTES_MAX) {
             return UNCOMMON;
         }
         long at = address + index;
-        int length = RawMemory.getByte(array, at++);
+        int length = RawMemory.getByte(memory, at++);
         if (length < 0) {
-            length = (length & 0x7f) | RawMemory.getByte(array, at++) << 7;
+            length = (length & 0x7f) | RawMemory.getByte(memory, at++) << 7;
         }
         // A negative length has its lowest bit set, and is rejected below.
         final long end = at++ + (length >> 1);
-        int timestamp = RawMemory.getByte(array, at++);
+        int timestamp = RawMemory.getByte(memory, at++);
         if (timestamp < 0) {
-            timestamp = (timestamp & 0x7f) | RawMemory.getByte(array, at++) << 7;
+            timestamp = (timestamp & 0x7f) | RawMemory.getByte(memory, at++) << 7;
         }
-        int offset = RawMemory.getByte(array, at++);
+        int offset = RawMemory.getByte(memory, at++);
         if (offset < 0) {
-            offset = (offset & 0x7f) | RawMemory.getByte(array, at++) << 7;
+            offset = (offset & 0x7f) | RawMemory.getByte(memory, at++) << 7;
         }
-        final int key = RawMemory.getByte(array, at++);
+        final int key = RawMemory.getByte(memory, at++);
         final long keyAt = at;
         if (key > 1) {
             at += key >> 1;
@@ -109,14 +110,14 @@ public final class RecordFields {
         if ((length | timestamp | offset | key | -(length & 1)) < 0 || end > address + limit || end - at < 2) {
             return UNCOMMON;
         }
-        int value = RawMemory.getByte(array, at++);
+        int value = RawMemory.getByte(memory, at++);
         if (value < 0) {
-            value = (value & 0x7f) | RawMemory.getByte(array, at++) << 7;
+            value = (value & 0x7f) | RawMemory.getByte(memory, at++) << 7;
         }
         if (value < 0
                 || Math.min(decode(key), decode(value)) < -1
                 || value >> 1 != end - 1 - at
-                || (!(isTrusted && end - at > LONG_VALUE_BYTES) && RawMemory.getByte(array, end - 1) != 0)) {
+                || (!(isTrusted && end - at > LONG_VALUE_BYTES) && RawMemory.getByte(memory, end - 1) != 0)) {
             return UNCOMMON;
         }
         timestampDelta = decode(timestamp);

@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
@@ -7,6 +8,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.util.function.BooleanSupplier;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -25,7 +27,7 @@ public final class MappedFile {
     }
 
     private final ByteBuffer bytes;
-    private final UnsafeBuffer buffer;
+    private final MutableDirectBuffer buffer;
     private final Runnable unmap;
     private final BooleanSupplier isEvicted;
 
@@ -39,7 +41,7 @@ public final class MappedFile {
      * @param unmap called once, by the thread that releases the last reference
      */
     public MappedFile(ByteBuffer bytes, Runnable unmap) {
-        this(bytes, new UnsafeBuffer(bytes), unmap, () -> false);
+        this(bytes, Buffers.wrap(bytes), unmap, () -> false);
     }
 
     /**
@@ -47,11 +49,19 @@ public final class MappedFile {
      *
      * @param release called once, by the thread that releases the last reference
      */
-    public static MappedFile standingFor(UnsafeBuffer buffer, Runnable release) {
+    public static MappedFile standingFor(MutableDirectBuffer buffer, Runnable release) {
         return new MappedFile(ByteBuffer.allocate(0), buffer, release, () -> true);
     }
 
-    private MappedFile(ByteBuffer bytes, UnsafeBuffer buffer, Runnable unmap, BooleanSupplier isEvicted) {
+    /**
+     * Like {@link #standingFor(MutableDirectBuffer, Runnable)}. With Agrona 2, creating the argument needs the JVM flag
+     * {@code --add-exports java.base/jdk.internal.misc=ALL-UNNAMED}.
+     */
+    public static MappedFile standingFor(UnsafeBuffer buffer, Runnable release) {
+        return standingFor((MutableDirectBuffer) buffer, release);
+    }
+
+    private MappedFile(ByteBuffer bytes, MutableDirectBuffer buffer, Runnable unmap, BooleanSupplier isEvicted) {
         this.isEvicted = isEvicted;
         this.bytes = bytes;
         this.buffer = buffer;
@@ -63,8 +73,23 @@ public final class MappedFile {
      *
      * @return a buffer over the whole mapping, to be touched with a reference held only
      */
-    public UnsafeBuffer buffer() {
+    public MutableDirectBuffer contents() {
         return buffer;
+    }
+
+    /**
+     * Returns {@link #contents()} as Agrona's class. With Agrona 2, this needs the JVM flag {@code --add-exports
+     * java.base/jdk.internal.misc=ALL-UNNAMED}.
+     *
+     * @throws UnsupportedOperationException without the flag
+     * @deprecated use {@link #contents()}, which needs no flag
+     */
+    @Deprecated
+    public UnsafeBuffer buffer() {
+        if (buffer instanceof UnsafeBuffer unsafe) {
+            return unsafe;
+        }
+        throw new UnsupportedOperationException(Buffers.needsFlag("MappedFile.buffer()", "call contents()"));
     }
 
     /**

@@ -180,7 +180,7 @@ public final class LogReader {
             }
             boolean isTaken = false;
             try {
-                final DirectBuffer buffer = mapping.buffer();
+                final DirectBuffer buffer = mapping.contents();
                 final int known = into.positionAfter(segment, fromOffset);
                 final int from = known >= 0 && continuesAt(buffer, known, size, fromOffset)
                         ? known
@@ -207,7 +207,7 @@ public final class LogReader {
      * Collects batches from one whose offset is right. If there are any, the slice takes over the mapping reference.
      */
     private boolean take(Segment segment, MappedFile mapping, int from, int maxBytes, long bound, SliceLease into) {
-        final DirectBuffer buffer = mapping.buffer();
+        final DirectBuffer buffer = mapping.contents();
         // A writer may have mapped the segment again and appended since this mapping was acquired.
         final int size = Math.min(segment.size(), buffer.capacity());
         final long target = from + (long) (buffer instanceof FileView file ? file.limit(maxBytes) : maxBytes);

@@ -80,7 +80,7 @@ final class MaxTimestampSearch {
             return;
         }
         try {
-            final DirectBuffer buffer = mapping.buffer();
+            final DirectBuffer buffer = mapping.contents();
             // Of the batches that are wholly in the range, only the one with the best header is decompressed.
             int chosen = NO_POSITION;
             long chosenTimestamp = BatchDescriptor.NO_TIMESTAMP;

@@ -53,10 +53,11 @@ public final class ReadPages {
                 if (segment.isCopied()) {
                     return segment.wasLoaded(fromOffset);
                 }
-                final int size = Math.min(segment.size(), mapping.buffer().capacity());
+                final int size = Math.min(segment.size(), mapping.contents().capacity());
                 final int from = findIfResident(mapping, segment.scanStart(fromOffset), fromOffset, size);
                 if (from < size) {
-                    return from != COLD && mapping.isResident(from, readBytes(mapping.buffer(), from, maxBytes, size));
+                    return from != COLD
+                            && mapping.isResident(from, readBytes(mapping.contents(), from, maxBytes, size));
                 }
             } catch (final InternalError e) {
                 // Loading reports the fault.
@@ -70,7 +71,7 @@ public final class ReadPages {
 
     /** Returns the position of the offset's batch, the size if there is none, or COLD for a cold or invalid header. */
     private static int findIfResident(MappedFile mapping, int start, long offset, int size) {
-        final DirectBuffer buffer = mapping.buffer();
+        final DirectBuffer buffer = mapping.contents();
         long residentEnd = 0;
         int at = start;
         while (at >= 0 && size - at >= BatchDescriptor.HEADER_LENGTH) {
@@ -120,7 +121,7 @@ public final class ReadPages {
         try {
             mapping = segment.size() == 0 ? null : segment.acquire();
             if (mapping != null) {
-                final DirectBuffer buffer = mapping.buffer();
+                final DirectBuffer buffer = mapping.contents();
                 final int size = Math.min(segment.size(), buffer.capacity());
                 final int from = segment.positionOf(buffer, offset, size);
                 if (from < size) {

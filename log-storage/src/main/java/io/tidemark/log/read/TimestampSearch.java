@@ -61,7 +61,7 @@ final class TimestampSearch {
             final long first = older == TimeIndex.NO_ENTRY || !segment.hasAllTimes()
                     ? segment.baseOffset()
                     : segment.baseOffset() + older + 1;
-            final DirectBuffer buffer = mapping.buffer();
+            final DirectBuffer buffer = mapping.contents();
             long next = Math.max(first, view.startOffset());
             int at = next < endOffset ? walk.seek(segment, buffer, next, size) : size;
             next = at < size ? BatchDescriptor.baseOffset(buffer, at) : next;

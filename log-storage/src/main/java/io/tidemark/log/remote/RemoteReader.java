@@ -145,7 +145,7 @@ public final class RemoteReader {
     }
 
     private static void take(MappedFile block, long fromOffset, int maxBytes, long limitOffset, SliceLease into) {
-        final DirectBuffer buffer = block.buffer();
+        final DirectBuffer buffer = block.contents();
         int from = 0;
         while (BatchDescriptor.lastOffset(buffer, from) < fromOffset) {
             from += (int) BatchDescriptor.sizeInBytes(buffer, from);
@@ -232,7 +232,7 @@ public final class RemoteReader {
             throws IOException {
         final MappedFile block = blocks.open(entry, index, number);
         try {
-            final DirectBuffer buffer = block.buffer();
+            final DirectBuffer buffer = block.contents();
             long found = BatchDescriptor.NO_OFFSET;
             for (int at = 0; found < 0 && at < buffer.capacity(); at += (int) BatchDescriptor.sizeInBytes(buffer, at)) {
                 if (BatchDescriptor.maxTimestamp(buffer, at) >= timestamp

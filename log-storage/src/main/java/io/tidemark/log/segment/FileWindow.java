@@ -2,19 +2,21 @@ package io.tidemark.log.segment;
 
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.memory.SafeBuffer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Objects;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Shows a file as a buffer, so that one implementation searches mapped and unmapped segments. It supports only the
  * accessors that batch headers and checksums need, which read through a small window. Not thread-safe.
  */
-public class FileWindow extends UnsafeBuffer {
+public class FileWindow extends SafeBuffer {
     private static final int WINDOW_BYTES_MIN = 8 << 10;
     private static final int WINDOW_BYTES_MAX = 64 << 10;
     private static final byte[] EMPTY = new byte[0];
@@ -26,12 +28,11 @@ public class FileWindow extends UnsafeBuffer {
 
     private final Source source;
     private final int size;
-    private final UnsafeBuffer window = new UnsafeBuffer(EMPTY);
+    private final MutableDirectBuffer window = Buffers.empty();
     private byte[] bytes = EMPTY;
     private int windowStart;
 
     FileWindow(Source source, int size) {
-        super(EMPTY);
         this.source = source;
         this.size = size;
     }

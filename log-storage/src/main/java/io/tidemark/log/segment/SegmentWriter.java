@@ -188,7 +188,7 @@ public final class SegmentWriter {
     private void mapExactly(int bytes) throws IOException {
         final MappedFile mapping = segment.mapForAppend(file, bytes);
         // Before the old mapping is released, so that no Error leaves this writer with unmapped memory.
-        buffer = mapping.buffer();
+        buffer = mapping.contents();
         // Taken over by the segment, which keeps it until it is rolled, truncated or closed.
         segment.pin(mapping);
         mapped = bytes;

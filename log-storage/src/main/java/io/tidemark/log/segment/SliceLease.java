@@ -91,7 +91,7 @@ public final class SliceLease implements AutoCloseable {
     }
 
     public DirectBuffer buffer() {
-        return held().buffer();
+        return held().contents();
     }
 
     public int index() {

@@ -122,7 +122,7 @@ public final class TailWindow {
         if (!retain()) {
             return false;
         }
-        final DirectBuffer file = Objects.requireNonNull(mapping).buffer();
+        final DirectBuffer file = Objects.requireNonNull(mapping).contents();
         final VerifiedBytes known = Objects.requireNonNull(segment).verified();
         final int size = batch.wrap(file, start, readEnd - start).sizeInBytes();
         final int wanted = Math.min(Math.max(size, stepBytes), readEnd - start);
@@ -268,7 +268,7 @@ public final class TailWindow {
             if (!retain()) {
                 return false;
             }
-            mapped.wrap(Objects.requireNonNull(mapping).buffer(), start, length);
+            mapped.wrap(Objects.requireNonNull(mapping).contents(), start, length);
         }
         return true;
     }

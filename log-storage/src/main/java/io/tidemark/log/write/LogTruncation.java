@@ -101,7 +101,7 @@ public final class LogTruncation {
         }
         try {
             final int size = segment.size();
-            final DirectBuffer buffer = mapping.buffer();
+            final DirectBuffer buffer = mapping.contents();
             final int position = walk.seek(segment, buffer, offset, size);
             final long entry = segment.entryAtPosition(buffer, Math.max(0, position - 1), size);
             int at = entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);

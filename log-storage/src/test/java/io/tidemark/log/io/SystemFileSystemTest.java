@@ -60,7 +60,7 @@ class SystemFileSystemTest {
             file.truncate(2);
             assertEquals(2, file.size());
             final MappedFile mapping = file.map(2, true);
-            assertEquals(2, mapping.buffer().getByte(1));
+            assertEquals(2, mapping.contents().getByte(1));
             mapping.release();
             assertTrue(Thread.interrupted());
             assertArrayEquals(new byte[] {1, 2}, read(file, 2));

@@ -105,7 +105,7 @@ class IndexMemoryTest {
         }
         final Segment first = closed(segments, 0);
         final MappedFile lease = Objects.requireNonNull(first.acquire());
-        assertTrue(first.positionOf(lease.buffer(), second - 1, first.size()) > 0);
+        assertTrue(first.positionOf(lease.contents(), second - 1, first.size()) > 0);
 
         final Segment next = closed(segments, second);
         Objects.requireNonNull(next.acquire()).release();

@@ -1,8 +1,7 @@
 package io.tidemark.transport.local;
 
-import java.util.Queue;
+import io.tidemark.log.thread.BoundedQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 
 /** Idle messages, limited in number and in the bytes of their buffers. Thread-safe and lock-free. */
 final class MessagePool {
@@ -13,7 +12,7 @@ final class MessagePool {
 
     private static final int POOLED_BYTES_MAX = 512 * 1024;
 
-    private final Queue<LocalMessage> idle = new ManyToManyConcurrentArrayQueue<>(MESSAGES_MAX);
+    private final BoundedQueue<LocalMessage> idle = new BoundedQueue<>(MESSAGES_MAX);
     private final AtomicLong largeBytes = new AtomicLong();
     private final long largeBytesMax;
 

@@ -615,7 +615,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
 
         @Override
         public void forceRange(MappedFile mapping, int length) throws IOException {
-            if (mapping.isUnmapped() || length > mapping.buffer().capacity()) {
+            if (mapping.isUnmapped() || length > mapping.contents().capacity()) {
                 throw new IllegalArgumentException("range is not mapped: file=" + path + ", length=" + length);
             }
             if (isWindows()) {

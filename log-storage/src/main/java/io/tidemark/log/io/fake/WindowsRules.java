@@ -146,7 +146,7 @@ final class WindowsRules {
             final int writable = isWritable ? 1 : 0;
             use.mappings++;
             use.writableMappings += writable;
-            return new MappedFile(Objects.requireNonNull(mapping.buffer().byteBuffer()), () -> {
+            return new MappedFile(Objects.requireNonNull(mapping.contents().byteBuffer()), () -> {
                 synchronized (monitor) {
                     mapping.release();
                     use.mappings--;

@@ -44,7 +44,7 @@ class RangeFlushTest {
             file.force();
             disk.syncDirectory(DATA);
             final MappedFile mapping = file.map(4 * PAGE, true);
-            mapping.buffer().putBytes(0, ones(4 * PAGE, 4 * PAGE));
+            mapping.contents().putBytes(0, ones(4 * PAGE, 4 * PAGE));
 
             file.forceRange(mapping, PAGE);
             assertArrayEquals(ones(PAGE, 2 * PAGE), durable());

@@ -92,7 +92,7 @@ class WindowsDiskTest {
         final Path image = DATA.resolveSibling("image");
         try (FileHandle file = disk.open(DATA.resolve("a"), OpenMode.CREATE)) {
             final MappedFile mapping = file.map(1024, true);
-            mapping.buffer().putByte(0, (byte) 1);
+            mapping.contents().putByte(0, (byte) 1);
             file.write(ByteBuffer.wrap(new byte[] {2}), 512);
             file.force();
             disk.writeDurableImage(DATA, image);
