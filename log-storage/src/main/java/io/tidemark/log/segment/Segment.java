@@ -174,7 +174,10 @@ public final class Segment {
             final MappedFile current = mapping;
             if (current != null && current.tryRetain()) {
                 lastUsed = directory.cache().tick();
-                return source == null ? current : MappedFile.standingFor(new FileView(this, source), current::release);
+                if (source == null) {
+                    return current;
+                }
+                return MappedFile.standingFor(new FileView(this, source), current::release);
             }
             if (!mapOnDemand()) {
                 return null;
