@@ -64,6 +64,18 @@ import org.jspecify.annotations.Nullable;
  * {@link #isFailed()}). A full disk does not fail the log; see {@link DiskFullException}.
  *
  * <p><b>Cost.</b> An append is one copy and a checksum; a read is a lookup. Neither allocates.
+ *
+ * <p><b>Methods for brokers.</b> A broker replicates a log with the following methods, and an application does not need
+ * them. The description of each begins with "For brokers".
+ *
+ * <ul>
+ *   <li>Appends as leader or follower: {@link #append(DirectBuffer, int, int, int)}, {@link #append(DirectBuffer, int,
+ *       int, int, AppendRules)}, {@link #lastAppendTimeMs}, {@link #appendReplicated}, {@link #producers}
+ *   <li>Leader epochs: {@link #startEpoch}, {@link #latestEpoch}, {@link #endOffsetForEpoch}
+ *   <li>Deletion on all replicas: {@link #scheduleDeleteBefore}, {@link #limitTombstoneRemoval}, {@link
+ *       #appliedTombstoneLimit}, {@link #inheritTombstoneRemoval}
+ *   <li>Disk faults: {@link #retryAllocation}, {@link #suspect}
+ * </ul>
  */
 public final class Log implements AutoCloseable {
     /** Indicates the absence of an offset. */
@@ -347,11 +359,6 @@ public final class Log implements AutoCloseable {
         return flushPoint.flushedOffset();
     }
 
-    /** Returns the latest leader epoch, or {@link #NO_EPOCH} if there is none. */
-    public int latestEpoch() {
-        return segments.epochs().latest();
-    }
-
     /** Returns the size in bytes of all retained batches, including those of the first segment below the log start. */
     public long sizeBytes() {
         return segments.view().sizeBytes();
@@ -380,15 +387,6 @@ public final class Log implements AutoCloseable {
         core.whileOpen(() -> store.onFailure(core, listener));
     }
 
-    /**
-     * Fails the log because a write to mapped memory may have been lost. Compiled code can raise the {@link
-     * InternalError} after the faulting call has returned, so report it to every log that was recently used. The next
-     * open validates the batches, regardless of how the log is closed. Owner thread only.
-     */
-    public void suspect(InternalError cause) {
-        status.fail("mapped memory could not be accessed", cause);
-    }
-
     /** Returns the recovery work done when this log was opened. */
     public RecoveryReport recoveryReport() {
         return core.recoveryReport();
@@ -401,33 +399,6 @@ public final class Log implements AutoCloseable {
     public long preallocationStalls() {
         final SegmentWriter writer = core.active().writer();
         return writer == null ? 0 : writer.stalls();
-    }
-
-    /**
-     * Appends one batch as leader, assigning the log end offset and the given epoch to the stored copy. Owner thread
-     * only.
-     *
-     * @param batch the buffer that holds it: a byte array or a direct byte buffer, never a mapped file
-     * @param index the start of the batch in the buffer
-     * @param length the length in bytes; exactly one batch
-     * @param leaderEpoch 0 or more, not below the latest; a new one begins with this batch
-     * @return the base offset
-     * @throws InvalidBatchException if the bytes are not one valid batch; nothing was stored
-     * @throws DiskFullException if there is no space; nothing was stored
-     * @throws StorageException if the log has failed
-     */
-    public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
-        return writes.append(batch, index, length, leaderEpoch, null);
-    }
-
-    /** Like {@link #append(DirectBuffer, int, int, int)}, with rules that replace those of the configuration. */
-    public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
-        return writes.append(batch, index, length, leaderEpoch, Objects.requireNonNull(rules, "rules"));
-    }
-
-    /** Returns the append time that the last append set, or -1 if it set none. Call it on the writer's thread. */
-    public long lastAppendTimeMs() {
-        return appender.lastAppendTimeMs();
     }
 
     /**
@@ -515,58 +486,6 @@ public final class Log implements AutoCloseable {
     public long appendIf(long expectedOffset, BatchBuilder batch) {
         LogContext.requireOffset(expectedOffset);
         return writes.append(expectedOffset, batch);
-    }
-
-    /**
-     * Appends batches as follower: they keep the offsets and epochs that their leader gave them. Owner thread only.
-     * {@link LogConfig#batchBytesMax()} does not apply, and a batch above the segment size gets its own segment.
-     *
-     * @param batches one or more whole batches: a byte array or a direct byte buffer, never a mapped file
-     * @param index the index where the first begins
-     * @param length the total length
-     * @param maxEpoch largest epoch that a batch may carry
-     * @return the new end of the log
-     * @throws InvalidBatchException if a batch is invalid, its offset is below the log end, or its epoch is above
-     *     {@code maxEpoch} or below the latest; nothing of that batch was stored, but those before it were
-     * @throws DiskFullException if there is no space; the batches before were stored
-     * @throws StorageException if the log has failed
-     */
-    public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
-        return writes.appendReplicated(batches, index, length, maxEpoch);
-    }
-
-    /**
-     * Tries to allocate space for the last batch that caused a {@link DiskFullException}. Owner thread only.
-     *
-     * @return false while there is still no space for it
-     * @throws StorageException if the log has failed
-     */
-    public boolean retryAllocation() {
-        return ownership.call(() -> appender.retryAllocation() ? 1 : 0) == 1;
-    }
-
-    /**
-     * Starts a leader epoch at the log end. It takes effect immediately and is persisted by the next maintenance cycle.
-     * Owner thread only.
-     *
-     * @param leaderEpoch not below the latest; has no effect if it is the latest
-     * @throws IllegalArgumentException if it is below the latest
-     * @throws StorageException if the log has failed
-     */
-    public void startEpoch(int leaderEpoch) {
-        ownership.call(() -> {
-            status.requireWritable();
-            appender.startEpoch(leaderEpoch);
-            return 0;
-        });
-    }
-
-    /**
-     * Returns the largest known epoch at or below the given one and its end offset (KIP-279), or {@link #NO_EPOCH} and
-     * the log start offset if there is none.
-     */
-    public EpochEnd endOffsetForEpoch(int epoch) {
-        return segments.endOffsetForEpoch(epoch);
     }
 
     /**
@@ -744,53 +663,12 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Lets compaction remove expired tombstones only below an offset. For a replica, pass the lowest {@link
-     * #cleanedOffset()} of all replicas, so that none keeps a value and misses its tombstone. The limit can be lowered.
-     * It starts at 0 if the log was opened with a retention limit; other logs start without one.
-     * Thread-safe; does not block.
-     *
-     * @param offset exclusive, 0 or more
-     */
-    public void limitTombstoneRemoval(long offset) {
-        LogContext.requireOffset(offset);
-        progress.limitTombstoneRemoval(offset);
-    }
-
-    /**
-     * Returns the highest {@linkplain #limitTombstoneRemoval limit} that compaction has applied, or 0. It is durable
-     * before a tombstone is removed, and is reset with {@link #cleanedOffset()}. Thread-safe; does not block.
-     */
-    public long appliedTombstoneLimit() {
-        return progress.checkpoint().tombstoneLimit();
-    }
-
-    /**
      * Returns the offset after the last tombstone that compaction has removed, or 0. It rises before the removal, so a
      * reader of {@linkplain LogSlice slices} checks it after a read. Tails do that themselves, and throw {@link
      * MissedTombstonesException}. Thread-safe; does not block.
      */
     public long tombstonesRemovedBelow() {
         return progress.removedBelow();
-    }
-
-    /**
-     * Raises {@link #tombstonesRemovedBelow()} to that of the log from which this one is copied. The next maintenance
-     * cycle or the close stores it. Owner thread; does not block.
-     */
-    public void inheritTombstoneRemoval(long removedBelow) {
-        LogContext.requireOffset(removedBelow);
-        progress.raiseRemovedBelow(removedBelow);
-    }
-
-    /**
-     * Makes maintenance run {@link #deleteRecordsBefore} once the high watermark allows it. Truncating or closing the
-     * log cancels the request. Thread-safe; does not block.
-     *
-     * @throws OffsetOutOfRangeException if the offset is above the log end
-     */
-    public void scheduleDeleteBefore(long offset) {
-        LogContext.requireOffset(offset);
-        retention.schedule(offset);
     }
 
     /**
@@ -972,11 +850,6 @@ public final class Log implements AutoCloseable {
         reader.forEachBatch(fromOffset, toOffset, handler);
     }
 
-    /** Returns the idempotent producer state, for use by the owner thread. */
-    public LogProducers producers() {
-        return producers;
-    }
-
     /**
      * Runs one maintenance cycle of a standalone log; see {@link LogStore#maintain()}. Call it from one thread. Has no
      * effect on a log that was opened from a store.
@@ -1036,5 +909,155 @@ public final class Log implements AutoCloseable {
                 closePositions();
             }
         }
+    }
+
+    // The methods for brokers follow. LogMethodsTest keeps their number from growing.
+
+    /**
+     * For brokers: appends one batch as leader, assigning the log end offset and the given epoch to the stored copy.
+     * Owner thread only.
+     *
+     * @param batch the buffer that holds it: a byte array or a direct byte buffer, never a mapped file
+     * @param index the start of the batch in the buffer
+     * @param length the length in bytes; exactly one batch
+     * @param leaderEpoch 0 or more, not below the latest; a new one begins with this batch
+     * @return the base offset
+     * @throws InvalidBatchException if the bytes are not one valid batch; nothing was stored
+     * @throws DiskFullException if there is no space; nothing was stored
+     * @throws StorageException if the log has failed
+     */
+    public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
+        return writes.append(batch, index, length, leaderEpoch, null);
+    }
+
+    /**
+     * For brokers: like {@link #append(DirectBuffer, int, int, int)}, with rules that replace those of the
+     * configuration.
+     */
+    public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
+        return writes.append(batch, index, length, leaderEpoch, Objects.requireNonNull(rules, "rules"));
+    }
+
+    /**
+     * For brokers: returns the append time that the last append set, or -1 if it set none. Call it on the writer's
+     * thread.
+     */
+    public long lastAppendTimeMs() {
+        return appender.lastAppendTimeMs();
+    }
+
+    /**
+     * For brokers: appends batches as follower. They keep the offsets and epochs that their leader gave them. Owner
+     * thread only. {@link LogConfig#batchBytesMax()} does not apply, and a batch above the segment size gets its own
+     * segment.
+     *
+     * @param batches one or more whole batches: a byte array or a direct byte buffer, never a mapped file
+     * @param index the index where the first begins
+     * @param length the total length
+     * @param maxEpoch largest epoch that a batch may carry
+     * @return the new end of the log
+     * @throws InvalidBatchException if a batch is invalid, its offset is below the log end, or its epoch is above
+     *     {@code maxEpoch} or below the latest; nothing of that batch was stored, but those before it were
+     * @throws DiskFullException if there is no space; the batches before were stored
+     * @throws StorageException if the log has failed
+     */
+    public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
+        return writes.appendReplicated(batches, index, length, maxEpoch);
+    }
+
+    /** For brokers: returns the idempotent producer state, for use by the owner thread. */
+    public LogProducers producers() {
+        return producers;
+    }
+
+    /**
+     * For brokers: starts a leader epoch at the log end. It takes effect immediately and is persisted by the next
+     * maintenance cycle. Owner thread only.
+     *
+     * @param leaderEpoch not below the latest; has no effect if it is the latest
+     * @throws IllegalArgumentException if it is below the latest
+     * @throws StorageException if the log has failed
+     */
+    public void startEpoch(int leaderEpoch) {
+        ownership.call(() -> {
+            status.requireWritable();
+            appender.startEpoch(leaderEpoch);
+            return 0;
+        });
+    }
+
+    /** For brokers: returns the latest leader epoch, or {@link #NO_EPOCH} if there is none. */
+    public int latestEpoch() {
+        return segments.epochs().latest();
+    }
+
+    /**
+     * For brokers: returns the largest known epoch at or below the given one and its end offset (KIP-279), or {@link
+     * #NO_EPOCH} and the log start offset if there is none.
+     */
+    public EpochEnd endOffsetForEpoch(int epoch) {
+        return segments.endOffsetForEpoch(epoch);
+    }
+
+    /**
+     * For brokers: makes maintenance run {@link #deleteRecordsBefore} once the high watermark allows it. Truncating or
+     * closing the log cancels the request. Thread-safe; does not block.
+     *
+     * @throws OffsetOutOfRangeException if the offset is above the log end
+     */
+    public void scheduleDeleteBefore(long offset) {
+        LogContext.requireOffset(offset);
+        retention.schedule(offset);
+    }
+
+    /**
+     * For brokers: lets compaction remove expired tombstones only below an offset. For a replica, pass the lowest
+     * {@link #cleanedOffset()} of all replicas, so that none keeps a value and misses its tombstone. The limit can be
+     * lowered. It starts at 0 if the log was opened with a retention limit; other logs start without one. Thread-safe;
+     * does not block.
+     *
+     * @param offset exclusive, 0 or more
+     */
+    public void limitTombstoneRemoval(long offset) {
+        LogContext.requireOffset(offset);
+        progress.limitTombstoneRemoval(offset);
+    }
+
+    /**
+     * For brokers: returns the highest {@linkplain #limitTombstoneRemoval limit} that compaction has applied, or 0. It
+     * is durable before a tombstone is removed, and is reset with {@link #cleanedOffset()}. Thread-safe; does not
+     * block.
+     */
+    public long appliedTombstoneLimit() {
+        return progress.checkpoint().tombstoneLimit();
+    }
+
+    /**
+     * For brokers: raises {@link #tombstonesRemovedBelow()} to that of the log from which this one is copied. The next
+     * maintenance cycle or the close stores it. Owner thread; does not block.
+     */
+    public void inheritTombstoneRemoval(long removedBelow) {
+        LogContext.requireOffset(removedBelow);
+        progress.raiseRemovedBelow(removedBelow);
+    }
+
+    /**
+     * For brokers: tries to allocate space for the last batch that caused a {@link DiskFullException}. Owner thread
+     * only.
+     *
+     * @return false while there is still no space for it
+     * @throws StorageException if the log has failed
+     */
+    public boolean retryAllocation() {
+        return ownership.call(() -> appender.retryAllocation() ? 1 : 0) == 1;
+    }
+
+    /**
+     * For brokers: fails the log because a write to mapped memory may have been lost. Compiled code can raise the
+     * {@link InternalError} after the faulting call has returned, so report it to every log that was recently used. The
+     * next open validates the batches, regardless of how the log is closed. Owner thread only.
+     */
+    public void suspect(InternalError cause) {
+        status.fail("mapped memory could not be accessed", cause);
     }
 }
