@@ -100,7 +100,7 @@ final class AclHandler {
     }
 
     private void requireOnCluster(KafkaCall call, Right right) {
-        new AdminExchange(broker, call, AdminExchange.DEFAULT_TIMEOUT_MS).requireOnCluster(right);
+        new AdminExchange(broker, call, KafkaCall.DEFAULT_TIMEOUT_MS).requireOnCluster(right);
     }
 
     private String withoutRulesFile() {

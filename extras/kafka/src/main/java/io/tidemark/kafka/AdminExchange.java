@@ -27,9 +27,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The checks and controller commands of one admin request. They have the client's rights and share a deadline. */
 final class AdminExchange {
-    /** For requests without a timeout. */
-    static final int DEFAULT_TIMEOUT_MS = 15_000;
-
     private static final int REPLICA_WAIT_MAX_MS = 5_000;
     private static final int RETRY_MS = 50;
 
@@ -45,7 +42,7 @@ final class AdminExchange {
     AdminExchange(BrokerView broker, KafkaCall call, int timeoutMs) {
         this.broker = broker;
         this.call = call;
-        this.timeoutMs = timeoutMs > 0 ? timeoutMs : DEFAULT_TIMEOUT_MS;
+        this.timeoutMs = timeoutMs > 0 ? timeoutMs : KafkaCall.DEFAULT_TIMEOUT_MS;
         this.brokerWaitMs = Math.max(0, timeoutMs);
         this.startNs = broker.nowNs();
     }

@@ -99,7 +99,7 @@ final class AlterConfigsHandler {
             KafkaCall call,
             ApiMessage response,
             BiConsumer<Resource, AdminOutcome> onOutcome) {
-        AdminExchange admin = new AdminExchange(broker, call, AdminExchange.DEFAULT_TIMEOUT_MS);
+        AdminExchange admin = new AdminExchange(broker, call, KafkaCall.DEFAULT_TIMEOUT_MS);
         // Clients send this to any broker, which may not know of a new topic yet.
         Set<String> topics = resources.stream()
                 .filter(resource -> resource.type() == ConfigCatalog.TOPIC_RESOURCE

@@ -10,6 +10,7 @@ import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.local.ClientEnd;
+import io.tidemark.transport.local.LocalConnector;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
@@ -38,13 +39,18 @@ final class ClientSession {
         void close();
     }
 
+    /** The estimate for a callback that waits for a lane, such as a watch. */
+    static final int CALLBACK_BYTES = 256;
+
     /** Lets the controller report its own timeout. */
     private static final long FORWARD_GRACE_MS = 5_000;
 
     private static final DirectBuffer NO_PAYLOAD = Buffers.empty();
 
-    private final KafkaListener listener;
-    private final KafkaConnection connection;
+    private final BrokerView broker;
+    private final Timers listenerTimers;
+    private final LocalConnector connector;
+    private final ConnectionControl connection;
     private final Principal principal;
     private final String peer;
     private final @Nullable Caller caller;
@@ -53,12 +59,20 @@ final class ClientSession {
     private final Map<Class<?>, State> states = new HashMap<>();
     private final Set<Timers.Timer> timers = new HashSet<>();
 
-    ClientSession(KafkaListener listener, KafkaConnection connection, Principal principal, String peer) {
-        this.listener = listener;
+    ClientSession(
+            BrokerView broker,
+            Timers listenerTimers,
+            LocalConnector connector,
+            ConnectionControl connection,
+            Principal principal,
+            String peer) {
+        this.broker = broker;
+        this.listenerTimers = listenerTimers;
+        this.connector = connector;
         this.connection = connection;
         this.principal = principal;
         this.peer = peer;
-        this.caller = listener.context().security().access().caller(principal, peer);
+        this.caller = broker.access().caller(principal, peer);
     }
 
     /** For replies built from the cluster image, which no lane checks. Logs no denial. */
@@ -115,8 +129,7 @@ final class ClientSession {
         if (FrameDescriptor.frameLength(request.length(), 0) > FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT) {
             throw new WireFormatException("the request is too large to forward: bytes=" + request.length());
         }
-        listener.broker()
-                .peers()
+        broker.peers()
                 .send(
                         target,
                         lane,
@@ -128,7 +141,6 @@ final class ClientSession {
 
     /** Has a lane authorize the command, and forwards it with the principal if another broker is the controller. */
     void admin(AdminCommand command, Consumer<AdminReply> onReply) {
-        BrokerView broker = listener.broker();
         command.encode(broker.writer(), 0);
         send(0, broker.writer(), frame -> {
             AdminReply reply = adminReply(frame);
@@ -156,12 +168,11 @@ final class ClientSession {
     }
 
     private AdminReply adminReply(Frame frame) {
-        return AdminReply.decode(
-                listener.broker().reader().adminReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
+        return AdminReply.decode(broker.reader().adminReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
     }
 
     Timers.Timer schedule(long delayMs, Runnable task) {
-        return listener.timers().schedule(delayMs, timers, () -> connection.run(task));
+        return listenerTimers.schedule(delayMs, timers, () -> connection.run(task));
     }
 
     <S extends State> S state(Class<S> type, Supplier<S> create) {
@@ -232,7 +243,7 @@ final class ClientSession {
 
         LaneLink(int lane) {
             super(lane, "");
-            end = listener.connector().connect(principal, peer, connection::wakeUp, this);
+            end = connector.connect(principal, peer, connection::wakeUp, this);
         }
 
         @Override

@@ -13,10 +13,10 @@ record ConnectionAge(long number, List<Integer> coordinatorEpochs) {
     static ConnectionAge of(long number, ClusterImage image) {
         return new ConnectionAge(
                 number,
-                GroupRouter.groupsTopic(image).isEmpty()
+                GroupsPartitions.topic(image).isEmpty()
                         ? List.of()
                         : IntStream.range(0, GroupsTopic.PARTITIONS)
-                                .mapToObj(partition -> GroupRouter.leaderEpoch(image, partition))
+                                .mapToObj(partition -> GroupsPartitions.leaderEpoch(image, partition))
                                 .toList());
     }
 

@@ -43,7 +43,7 @@ final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestD
     }
 
     private void reply(DescribeConfigsRequestData request, KafkaCall call, String throttle) {
-        AdminExchange admin = new AdminExchange(broker, call, AdminExchange.DEFAULT_TIMEOUT_MS);
+        AdminExchange admin = new AdminExchange(broker, call, KafkaCall.DEFAULT_TIMEOUT_MS);
         DescribeConfigsResponseData response = new DescribeConfigsResponseData();
         // Duplicates would multiply the size of the reply.
         Set<String> seen = new HashSet<>();

@@ -59,7 +59,7 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
         // All that this Fetch will add. Watches of earlier ones are counted already.
         long bytes = call.heapBytes()
                 + count * PARTITION_BYTES
-                + Math.max(0, count - state.watchCount()) * KafkaConnection.CALLBACK_BYTES;
+                + Math.max(0, count - state.watchCount()) * ClientSession.CALLBACK_BYTES;
         ReplyMemory.Account memory = call.replyMemory();
         if (state.defers(memory.wouldOverflow(bytes))) {
             memory.countRejection();

@@ -89,7 +89,8 @@ final class FindCoordinatorHandler implements ApiHandler<FindCoordinatorRequestD
                         () -> ImageWait.until(
                                 broker,
                                 call,
-                                image -> partitions.stream().allMatch(each -> GroupRouter.leader(image, each) >= 0),
+                                image ->
+                                        partitions.stream().allMatch(each -> GroupsPartitions.leader(image, each) >= 0),
                                 () -> find(unknown, stillUnknown -> reply())));
             });
         }
@@ -117,7 +118,7 @@ final class FindCoordinatorHandler implements ApiHandler<FindCoordinatorRequestD
         private void ensureGroupsTopic(String group, Runnable next) {
             ClusterImage image = broker.image();
             BrokerRegistration controller = image.brokers().get(image.controllerBroker());
-            if (GroupRouter.groupsTopic(image).isPresent()
+            if (GroupsPartitions.topic(image).isPresent()
                     || controller == null
                     || controller.broker() == broker.config().brokerId()) {
                 next.run();

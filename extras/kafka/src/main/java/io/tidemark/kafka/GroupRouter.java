@@ -1,10 +1,6 @@
 package io.tidemark.kafka;
 
 import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
-import io.tidemark.partition.PartitionId;
-import io.tidemark.partition.PartitionState;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -14,7 +10,6 @@ import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupsTopic;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +35,7 @@ final class GroupRouter {
             onReply.accept(GroupReply.of(ErrorCode.GROUP_MAX_SIZE_REACHED, "the request is too large"));
             return;
         }
-        int lane = groupsTopic(broker.image())
+        int lane = GroupsPartitions.topic(broker.image())
                 .map(topic -> broker.laneOf(topic.topicId(), request.groupsPartition()))
                 .orElse(0);
         call.session().send(lane, broker.writer(), frame -> onReply.accept(decode(frame)));
@@ -64,28 +59,9 @@ final class GroupRouter {
     List<Integer> ledPartitions() {
         ClusterImage image = broker.image();
         return IntStream.range(0, GroupsTopic.PARTITIONS)
-                .filter(partition -> leader(image, partition) == broker.config().brokerId())
+                .filter(partition -> GroupsPartitions.leader(image, partition)
+                        == broker.config().brokerId())
                 .boxed()
                 .toList();
-    }
-
-    static int leader(ClusterImage image, int partition) {
-        return state(image, partition).map(state -> state.leader().broker()).orElse(-1);
-    }
-
-    static int leaderEpoch(ClusterImage image, int partition) {
-        return state(image, partition).map(PartitionState::leaderEpoch).orElse(0);
-    }
-
-    private static Optional<PartitionState> state(ClusterImage image, int partition) {
-        return groupsTopic(image)
-                .flatMap(topic -> image.partition(new PartitionId(topic.topicId(), partition)))
-                .map(VersionedState::state);
-    }
-
-    static Optional<TopicState> groupsTopic(ClusterImage image) {
-        return image.topic(GroupsTopic.NAME)
-                .filter(TopicState::isInternal)
-                .or(() -> image.topics().stream().filter(TopicState::isInternal).findFirst());
     }
 }

@@ -11,10 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** One request, from its arrival until its reply is written. Listener thread only. */
 final class KafkaCall {
+    /** For requests without a timeout. */
+    static final int DEFAULT_TIMEOUT_MS = 15_000;
+
     /** The estimate for a partition's records in a reply, which stay in the log. */
     private static final int RECORDS_BYTES = 256;
 
-    private final KafkaConnection connection;
+    private final ConnectionState connection;
     private final Api api;
     private final RequestHeaderData header;
     private final List<SliceRecords> records = new ArrayList<>();
@@ -22,7 +25,7 @@ final class KafkaCall {
     private @Nullable EncodedReply reply;
     private boolean isComplete;
 
-    KafkaCall(KafkaConnection connection, Api api, RequestHeaderData header, long heapBytes) {
+    KafkaCall(ConnectionState connection, Api api, RequestHeaderData header, long heapBytes) {
         this.connection = connection;
         this.api = api;
         this.header = header;

@@ -28,15 +28,12 @@ import org.slf4j.LoggerFactory;
  * <p>Consecutive Produce requests overlap. Any other request runs alone, as in Kafka, so it sees the effects of earlier
  * ones. A request that must wait is copied, and only then does reading pause, because pausing costs system calls.
  */
-final class KafkaConnection implements ConnectionHandler {
+final class KafkaConnection implements ConnectionHandler, ConnectionState, ConnectionControl {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
     private static final int CALLS_MAX = 256;
     private static final int CALL_BYTES_MAX = 1024 * 1024;
     private static final int HEADER_BYTES_MIN = 8;
     private static final long RECHECK_MS_MAX = 64;
-
-    /** The estimate for a callback that waits for a lane, such as a watch. */
-    static final int CALLBACK_BYTES = 256;
 
     private final KafkaListener listener;
     private final RawConnection socket;
@@ -70,31 +67,42 @@ final class KafkaConnection implements ConnectionHandler {
         this.memory = new ConnectionMemory(listener.context().limits().clientMemory());
     }
 
-    ConnectionAge age() {
+    @Override
+    public ConnectionAge age() {
         return age;
     }
 
-    SaslLogin login() {
+    @Override
+    public SaslLogin login() {
         return login;
     }
 
-    ClientSession session() {
+    @Override
+    public ClientSession session() {
         if (session == null) {
-            session = new ClientSession(listener, this, login.principal(), socket.remoteAddress());
+            session = new ClientSession(
+                    listener.broker(),
+                    listener.timers(),
+                    listener.connector(),
+                    this,
+                    login.principal(),
+                    socket.remoteAddress());
         }
         return session;
     }
 
-    /** Returns the account for long polls and unread replies. */
-    ReplyMemory.Account replyMemory() {
+    @Override
+    public ReplyMemory.Account replyMemory() {
         return socket.memory();
     }
 
-    boolean isOpen() {
+    @Override
+    public boolean isOpen() {
         return socket.isOpen();
     }
 
-    boolean isReading() {
+    @Override
+    public boolean isReading() {
         return isReading;
     }
 
@@ -221,7 +229,8 @@ final class KafkaConnection implements ConnectionHandler {
         return call;
     }
 
-    void onRetained(long bytes) {
+    @Override
+    public void onRetained(long bytes) {
         callBytes += bytes;
     }
 
@@ -230,13 +239,13 @@ final class KafkaConnection implements ConnectionHandler {
         long bytes = callBytes
                 + (waiting == null ? 0 : waiting.capacity())
                 + (large == null ? 0 : large.heapBytes())
-                + (session == null ? 0 : (long) session.callbacks() * CALLBACK_BYTES);
+                + (session == null ? 0 : (long) session.callbacks() * ClientSession.CALLBACK_BYTES);
         replyMemory().add(bytes - chargedBytes);
         chargedBytes = bytes;
     }
 
-    /** Runs a handler's callback, unless the connection has closed. */
-    void run(Runnable callback) {
+    @Override
+    public void run(Runnable callback) {
         if (socket.isOpen()) {
             try {
                 callback.run();
@@ -248,7 +257,8 @@ final class KafkaConnection implements ConnectionHandler {
     }
 
     /** Makes the listener call {@link #advance} soon. Any thread. */
-    void wakeUp() {
+    @Override
+    public void wakeUp() {
         if (schedule()) {
             listener.wakeUp();
         }
@@ -387,12 +397,13 @@ final class KafkaConnection implements ConnectionHandler {
         close();
     }
 
-    /** Accepts no more requests, and closes after writing the replies that are ready. */
-    void closeAfterReplies() {
+    @Override
+    public void closeAfterReplies() {
         isClosing = true;
     }
 
-    void close() {
+    @Override
+    public void close() {
         isClosing = true;
         socket.close();
     }

@@ -106,7 +106,7 @@ final class PendingFetch {
         window = Math.max(1, maxBytes / largestRead);
         window = state.requests().readsCommitted() ? Math.min(window, COMMITTED_WINDOW) : window;
         prepaidReads = unread.size();
-        call.retain((long) prepaidReads * KafkaConnection.CALLBACK_BYTES);
+        call.retain((long) prepaidReads * ClientSession.CALLBACK_BYTES);
         advance();
     }
 
@@ -141,7 +141,7 @@ final class PendingFetch {
             reading.add(partition);
             if (prepaidReads > 0) {
                 prepaidReads--;
-                call.retain(-KafkaConnection.CALLBACK_BYTES);
+                call.retain(-ClientSession.CALLBACK_BYTES);
             }
             // A full reply still needs each partition's offsets or error.
             int limit = isFull ? Schema.NO_RECORDS : Math.min(partition.remainingBytes(), maxBytes - bytes);

@@ -332,7 +332,7 @@ final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                     .partition(id)
                     .filter(known -> known.state().isr().size() == 1)
                     .isPresent();
-            return isAlone ? AdminExchange.DEFAULT_TIMEOUT_MS : 0;
+            return isAlone ? KafkaCall.DEFAULT_TIMEOUT_MS : 0;
         }
 
         private void onReply(Frame frame) {

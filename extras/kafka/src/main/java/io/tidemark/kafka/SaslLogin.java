@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class SaslLogin {
     private final BrokerSecurity security;
     private final RawConnection socket;
-    private final KafkaConnection connection;
+    private final ConnectionControl connection;
     private @Nullable Principal principal;
     private @Nullable ScramServer exchange;
     private boolean expectsPlainToken;
@@ -30,7 +30,7 @@ final class SaslLogin {
     private boolean isFinal;
     private boolean isAdmitted;
 
-    SaslLogin(BrokerSecurity security, RawConnection socket, KafkaConnection connection) {
+    SaslLogin(BrokerSecurity security, RawConnection socket, ConnectionControl connection) {
         this.security = security;
         this.socket = socket;
         this.connection = connection;

@@ -48,7 +48,7 @@ final class TransactionRouter {
     }
 
     void init(KafkaCall call, TransactionRequest.Init init, Consumer<GroupReply> onReply) {
-        int epoch = GroupRouter.leaderEpoch(broker.image(), init.groupsPartition());
+        int epoch = GroupsPartitions.leaderEpoch(broker.image(), init.groupsPartition());
         router.send(call, init, reply -> {
             if (reply.code() == ErrorCode.NONE) {
                 connections.put(
@@ -89,7 +89,7 @@ final class TransactionRouter {
                 ? GroupsTopic.partitionOf(request.consumerGroup())
                 : request.groupsPartition();
         // Records have sequence numbers, so that one from before a change of the leader is a known duplicate.
-        int epoch = purpose == Purpose.RECORDS ? 0 : GroupRouter.leaderEpoch(broker.image(), partition);
+        int epoch = purpose == Purpose.RECORDS ? 0 : GroupsPartitions.leaderEpoch(broker.image(), partition);
         boolean isOlder = purpose != Purpose.RECORDS && call.age().predates(partition, epoch);
         Verdict verdict = connections.judge(producerId, purpose, call.age().number(), epoch, isOlder);
         if (verdict == Verdict.REPLACED) {
@@ -112,8 +112,8 @@ final class TransactionRouter {
     /** Sends an authorized request to its coordinator on any broker. */
     void forward(KafkaCall call, TransactionRequest request, Consumer<GroupReply> onReply) {
         ClusterImage image = broker.image();
-        TopicState topic = GroupRouter.groupsTopic(image).orElse(null);
-        BrokerRegistration leader = image.brokers().get(GroupRouter.leader(image, request.groupsPartition()));
+        TopicState topic = GroupsPartitions.topic(image).orElse(null);
+        BrokerRegistration leader = image.brokers().get(GroupsPartitions.leader(image, request.groupsPartition()));
         if (topic == null
                 || leader == null
                 || leader.broker() == broker.config().brokerId()) {

@@ -24,6 +24,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
@@ -458,7 +459,7 @@ class ManagementApisTest {
     void configs() {
         for (int version : versions(Api.INCREMENTAL_ALTER_CONFIGS)) {
             var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource()
-                    .setResourceType(ConfigCatalog.TOPIC_RESOURCE)
+                    .setResourceType(ConfigResource.Type.TOPIC.id())
                     .setResourceName("t");
             resource.configs()
                     .add(new IncrementalAlterConfigsRequestData.AlterableConfig()
@@ -471,7 +472,7 @@ class ManagementApisTest {
         }
         for (int version : versions(Api.ALTER_CONFIGS)) {
             var resource = new AlterConfigsRequestData.AlterConfigsResource()
-                    .setResourceType(ConfigCatalog.TOPIC_RESOURCE)
+                    .setResourceType(ConfigResource.Type.TOPIC.id())
                     .setResourceName("t");
             resource.configs()
                     .add(new AlterConfigsRequestData.AlterableConfig()
@@ -481,7 +482,7 @@ class ManagementApisTest {
             request.resources().add(resource);
             request.resources()
                     .add(new AlterConfigsRequestData.AlterConfigsResource()
-                            .setResourceType(ConfigCatalog.BROKER_RESOURCE));
+                            .setResourceType(ConfigResource.Type.BROKER.id()));
             succeeds(request, version, TOPIC_ADMIN, CLUSTER_ADMIN);
             assertOverrides("retention.ms=100" + version);
         }
@@ -492,10 +493,10 @@ class ManagementApisTest {
                 .setIncludeSynonyms(true)
                 .setResources(List.of(
                         new DescribeConfigsResource()
-                                .setResourceType(ConfigCatalog.TOPIC_RESOURCE)
+                                .setResourceType(ConfigResource.Type.TOPIC.id())
                                 .setResourceName("t"),
                         new DescribeConfigsResource()
-                                .setResourceType(ConfigCatalog.BROKER_RESOURCE)
+                                .setResourceType(ConfigResource.Type.BROKER.id())
                                 .setResourceName("2")));
         for (int version : versions(Api.DESCRIBE_CONFIGS)) {
             await(
