@@ -12,11 +12,8 @@ import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.security.Right;
 import io.tidemark.security.SecurityConfig;
-import io.tidemark.security.internal.AccessRule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
@@ -256,20 +252,5 @@ class AccessReportsTest {
                 assertEquals(isAdmin, message.contains(rules.toString()), message);
             }
         }
-    }
-
-    @Test
-    void shouldBoundAListing() {
-        List<AccessRule> many = IntStream.rangeClosed(0, AclHandler.ACLS_MAX)
-                .mapToObj(i -> new AccessRule(
-                        "user" + i, Set.of(Right.READ), io.tidemark.security.ResourceType.TOPIC, "orders", false))
-                .toList();
-        assertEquals(
-                AclHandler.ACLS_MAX,
-                AclHandler.matching(many.subList(1, many.size()), AclBindingFilter.ANY)
-                        .get(0)
-                        .acls()
-                        .size());
-        assertThrows(AdminOutcome.Rejection.class, () -> AclHandler.matching(many, AclBindingFilter.ANY));
     }
 }

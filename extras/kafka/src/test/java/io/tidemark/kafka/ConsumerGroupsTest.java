@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
-import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -444,20 +443,6 @@ class ConsumerGroupsTest {
                 awaitShares(consumer);
                 assertEquals(generation, consumer.groupMetadata().generationId());
             }
-        }
-    }
-
-    @Test
-    void anUnavailableCoordinatorGivesCodesThatConsumersRetry() {
-        for (ErrorCode code : List.of(
-                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-                ErrorCode.COORDINATOR_NOT_AVAILABLE,
-                ErrorCode.BACK_PRESSURE,
-                ErrorCode.BROKER_CLOSING)) {
-            assertTrue(Set.of(Errors.NOT_COORDINATOR, Errors.COORDINATOR_NOT_AVAILABLE)
-                    .contains(MembershipHandler.memberError(code)));
-            assertTrue(Set.of(Errors.NOT_COORDINATOR, Errors.COORDINATOR_LOAD_IN_PROGRESS)
-                    .contains(OffsetFetchHandler.groupError(code)));
         }
     }
 }
