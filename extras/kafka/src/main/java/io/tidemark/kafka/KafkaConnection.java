@@ -1,5 +1,15 @@
 package io.tidemark.kafka;
 
+import io.tidemark.kafka.broker.Timers;
+import io.tidemark.kafka.call.ClientSession;
+import io.tidemark.kafka.call.ConnectionAge;
+import io.tidemark.kafka.call.ConnectionControl;
+import io.tidemark.kafka.call.ConnectionState;
+import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.kafka.call.SaslLogin;
+import io.tidemark.kafka.message.Api;
+import io.tidemark.kafka.message.RequestReader;
+import io.tidemark.kafka.records.LargeProduce;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;

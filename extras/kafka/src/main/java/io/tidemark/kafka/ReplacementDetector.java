@@ -4,6 +4,8 @@ import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.kafka.broker.NativeLink;
+import io.tidemark.kafka.broker.Timers;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionRefusedException;
 import io.tidemark.transport.Frame;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.broker.Broker;
+import io.tidemark.kafka.admin.LeaderWait;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Rules whose violation would show only in the shaded jar or on the module path. */
 class ArchitectureTest {
+    private static final String ROOT = "io.tidemark.kafka";
     private static final JavaClasses MAIN = new ClassFileImporter()
             .importUrl(KafkaListener.class.getProtectionDomain().getCodeSource().getLocation());
 
@@ -25,10 +26,11 @@ class ArchitectureTest {
     }
 
     @Test
-    void shouldHaveOnePublicClass() {
+    void shouldHaveOnePublicClassInTheRootPackage() {
         assertEquals(
                 List.of("KafkaListenerProvider"),
                 MAIN.stream()
+                        .filter(type -> type.getPackageName().equals(ROOT))
                         .filter(type ->
                                 type.isTopLevelClass() && type.getModifiers().contains(JavaModifier.PUBLIC))
                         .map(JavaClass::getSimpleName)
@@ -55,7 +57,8 @@ class ArchitectureTest {
                 dependencies()
                         .map(JavaClass::getPackageName)
                         .distinct()
-                        .filter(name -> name.matches("io.tidemark.(?!(kafka|log|log.io|coordination)$).*"))
+                        .filter(name ->
+                                name.matches("io.tidemark.(?!(kafka(\\..*)?|log|log.io|log.memory|coordination)$).*"))
                         .filter(name ->
                                 !module.contains(name + ";") && !module.contains(name + " to io.tidemark.kafka"))
                         .toList());

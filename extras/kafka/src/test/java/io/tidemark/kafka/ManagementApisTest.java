@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.NewTopic;
 import io.tidemark.coordination.Secret;
+import io.tidemark.kafka.message.Api;
 import io.tidemark.security.Principal;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

@@ -11,6 +11,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.client.NewTopic;
+import io.tidemark.kafka.message.Api;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;

@@ -1,0 +1,10 @@
+/**
+ * The handlers that write, read and delete the records of a partition or look up its offsets, with the state that they
+ * keep between requests. The connection calls them, and they send native requests to the partition's lane.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.kafka.records;
+
+import org.jspecify.annotations.NullMarked;
