@@ -6,23 +6,77 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.watchdog.StructureRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Rules whose violation would show only in the shaded jar or on the module path. */
+/** Holds the module's structure, and rules whose violation would show only in the shaded jar or on the module path. */
 class ArchitectureTest {
     private static final String ROOT = "io.tidemark.kafka";
     private static final JavaClasses MAIN = new ClassFileImporter()
             .importUrl(KafkaListener.class.getProtectionDomain().getCodeSource().getLocation());
 
+    /** From the top. A package uses only those on lower lines. */
+    private static final List<List<String>> LAYERS = List.of(
+            List.of(ROOT),
+            List.of(ROOT + ".records", ROOT + ".admin"),
+            List.of(ROOT + ".coordinator"),
+            List.of(ROOT + ".call"),
+            List.of(ROOT + ".broker", ROOT + ".message"));
+
+    private static int layerOf(String packageName) {
+        for (int i = 0; i < LAYERS.size(); i++) {
+            if (LAYERS.get(i).contains(packageName)) {
+                return i;
+            }
+        }
+        throw new AssertionError("add the package to the layers: " + packageName);
+    }
+
     private static Stream<JavaClass> dependencies() {
         return MAIN.stream()
                 .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
                 .map(dependency -> dependency.getTargetClass().getBaseComponentType());
+    }
+
+    @Test
+    void shouldUseOnlyLowerLayers() {
+        List<String> violations = new ArrayList<>();
+        StructureRules.uses(MAIN).forEach((user, used) -> {
+            String from = MAIN.get(user).getPackageName();
+            for (String other : used) {
+                String to = MAIN.get(other).getPackageName();
+                if (!to.equals(from) && layerOf(to) <= layerOf(from)) {
+                    violations.add(user + " -> " + other);
+                }
+            }
+        });
+        assertEquals(List.of(), violations);
+    }
+
+    @Test
+    void shouldHaveOnlySmallCycles() {
+        assertEquals(List.of(), StructureRules.cyclesAbove(MAIN, 9));
+    }
+
+    @Test
+    void shouldHaveFewMutableFieldsPerClass() {
+        assertEquals(List.of(), StructureRules.mutableFieldsAbove(MAIN, 16));
+    }
+
+    @Test
+    void shouldHaveNoFieldThatSeveralOtherClassesAssign() {
+        assertEquals(List.of(), StructureRules.fieldsAssignedBySeveralOthers(MAIN));
+    }
+
+    @Test
+    void shouldHaveSmallPackages() {
+        assertEquals(List.of(), StructureRules.packagesAbove(MAIN, 30));
     }
 
     @Test
