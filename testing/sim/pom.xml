@@ -82,23 +82,29 @@
     </profile>
   </profiles>
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <!-- Mutants are compiled from these sources at run time. -->
-      <resource>
-        <directory>../../replication/src/main/java</directory>
-        <targetPath>mutant-sources</targetPath>
-      </resource>
-      <resource>
-        <directory>../../log-storage/src/main/java</directory>
-        <targetPath>mutant-sources</targetPath>
-      </resource>
-      <resource>
-        <directory>../../extras/statemachine/src/main/java</directory>
-        <targetPath>mutant-sources</targetPath>
-      </resource>
-    </resources>
+    <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Mutants are compiled at run time, so the jar has the source files that mutants.txt names. -->
+            <id>mutant-sources</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <configuration>
+              <mainClass>io.tidemark.sim.MutantSources</mainClass>
+              <arguments>
+                <argument>copy</argument>
+                <argument>${project.basedir}/../..</argument>
+                <argument>${project.build.outputDirectory}/mutant-sources</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 </project>

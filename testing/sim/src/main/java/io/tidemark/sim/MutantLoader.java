@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Loads a private copy of the project's classes with one mutant applied, which isolates it from other runs. The sources
- * are class path resources under {@code mutant-sources}.
+ * are class path resources under {@code mutant-sources}, where {@link MutantSources} puts them.
  */
 final class MutantLoader extends ClassLoader {
     private static final String ROOT_PACKAGE = "io.tidemark.";
