@@ -64,16 +64,10 @@ public final class ServiceProcess implements AutoCloseable {
      * @return false if the process has ended instead
      */
     public boolean awaitServing(BooleanSupplier serves) {
-        long beganNs = System.nanoTime();
-        while (!serves.getAsBoolean()) {
-            if (!isAlive()) {
-                return false;
-            }
-            if (System.nanoTime() - beganNs > DEADLINE.toNanos()) {
-                throw new AssertionError("the server does not serve after " + DEADLINE + ": log=" + logText());
-            }
-            LockSupport.parkNanos(10_000_000);
-        }
+        Await.until(
+                () -> "the server serves; log=" + logText(),
+                () -> serves.getAsBoolean() || !isAlive(),
+                () -> LockSupport.parkNanos(10_000_000));
         return isAlive();
     }
 

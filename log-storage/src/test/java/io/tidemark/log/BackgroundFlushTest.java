@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -277,9 +277,7 @@ class BackgroundFlushTest {
             isRejected.set(true);
         });
         caller.start();
-        while (caller.isAlive() && caller.getState() != Thread.State.BLOCKED) {
-            LockSupport.parkNanos(100_000);
-        }
+        await("the caller blocks", () -> !caller.isAlive() || caller.getState() == Thread.State.BLOCKED);
         finish(flush);
         caller.join();
 
@@ -382,9 +380,7 @@ class BackgroundFlushTest {
             while (log.sizeBytes() < LogStoreConfig.defaults().flushBytes()) {
                 log.append(value);
             }
-            while (log.flushedOffset() < log.logEndOffset() && !Thread.interrupted()) {
-                LockSupport.parkNanos(1_000_000);
-            }
+            await("a background flush", () -> log.flushedOffset() >= log.logEndOffset());
             assertEquals(log.logEndOffset(), log.flushedOffset());
         }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -46,9 +47,7 @@ class ConcurrentCloseTest {
         });
         final Thread thread = new Thread(task);
         thread.start();
-        while (thread.getState() == Thread.State.RUNNABLE) {
-            Thread.onSpinWait();
-        }
+        await("the thread waits or ends", () -> thread.getState() != Thread.State.RUNNABLE);
         return task;
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static io.tidemark.log.TestBatches.append;
 import static io.tidemark.log.TestBatches.batch;
 import static io.tidemark.log.TestBatches.records;
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -237,11 +238,11 @@ class DurabilityTest {
                 appenders.add(startAppender(log, i, outcomes));
             }
             for (final Thread appender : appenders) {
-                while (appender.isAlive()
-                        && appender.getState() != Thread.State.WAITING
-                        && appender.getState() != Thread.State.TIMED_WAITING) {
-                    Thread.onSpinWait();
-                }
+                await(
+                        "the appender waits",
+                        () -> !appender.isAlive()
+                                || appender.getState() == Thread.State.WAITING
+                                || appender.getState() == Thread.State.TIMED_WAITING);
             }
             assertEquals(List.of(), List.copyOf(outcomes));
             assertEquals(lines(0, 4), records(log, 0));

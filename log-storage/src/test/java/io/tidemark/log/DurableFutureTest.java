@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -254,9 +255,7 @@ class DurableFutureTest {
                 new FutureTask<>(() -> log.whenDurable(0).isDone());
         final Thread caller = new Thread(next);
         caller.start();
-        while (!next.isDone() && caller.getState() != Thread.State.WAITING) {
-            Thread.onSpinWait();
-        }
+        await("the caller waits", () -> next.isDone() || caller.getState() == Thread.State.WAITING);
         assertFalse(next.isDone());
         released.complete(null);
         assertTrue(next.get());

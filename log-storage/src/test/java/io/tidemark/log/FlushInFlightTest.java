@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,11 +96,7 @@ class FlushInFlightTest {
     private static Thread start(Runnable action) {
         final Thread thread = new Thread(action, "meanwhile");
         thread.start();
-        final long beganNs = System.nanoTime();
-        while (thread.getState() == Thread.State.RUNNABLE || thread.getState() == Thread.State.NEW) {
-            assertTrue(System.nanoTime() - beganNs < DEADLINE.toNanos(), "the other thread neither ends nor waits");
-            LockSupport.parkNanos(20_000);
-        }
+        await("the other thread waits or ends", () -> thread.getState() != Thread.State.RUNNABLE);
         return thread;
     }
 

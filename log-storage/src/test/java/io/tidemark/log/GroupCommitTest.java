@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -63,11 +64,10 @@ class GroupCommitTest {
 
         /** Waits until the thread is parked with no pending interrupt, and fails if the call returns. */
         Caller<T> parked() {
-            while (thread.isInterrupted() || LockSupport.getBlocker(thread) == null) {
+            await("the caller parks", () -> {
                 assertFalse(result.isDone(), "the flush returned before its fsync");
-                assertFalse(Thread.interrupted(), "timed out");
-                LockSupport.parkNanos(20_000);
-            }
+                return !thread.isInterrupted() && LockSupport.getBlocker(thread) != null;
+            });
             return this;
         }
 

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -184,9 +185,7 @@ class InPlaceReadTest {
             final FutureTask<Boolean> read = new FutureTask<>(() -> tail.advance(LogConfig.FOREVER));
             final Thread thread = new Thread(read);
             thread.start();
-            while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
-                Thread.onSpinWait();
-            }
+            await("the tail waits", () -> !thread.isAlive() || thread.getState() == Thread.State.TIMED_WAITING);
             tail.close();
             assertEquals(
                     IllegalStateException.class,

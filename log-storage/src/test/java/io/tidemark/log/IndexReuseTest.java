@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -56,9 +57,7 @@ class IndexReuseTest {
             }
             threads.add(start(store::maintain));
             append(log, new SplittableRandom(seed));
-            while (found.get() < APPENDS / 10 && !isStopped.get()) {
-                Thread.onSpinWait();
-            }
+            await("enough lookups", () -> found.get() >= APPENDS / 10 || isStopped.get());
             isStopped.set(true);
             for (final Thread thread : threads) {
                 thread.join();

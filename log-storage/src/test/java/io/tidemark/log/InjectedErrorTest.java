@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.thread.InjectedError;
-import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
@@ -84,10 +83,6 @@ class InjectedErrorTest {
         return ByteBuffer.allocate(500).putLong(offset).array();
     }
 
-    private static void await(BooleanSupplier condition) {
-        TestDeadline.await("the state of the log store", condition);
-    }
-
     @ParameterizedTest
     @MethodSource("seeds")
     @Tag("slow")
@@ -105,7 +100,7 @@ class InjectedErrorTest {
         final String method = List.of("runCycle", "runFlushes", "writeRecords").get((int) (seed % 3));
         if (seed % 12 == 0) {
             injected.arm("maintenance", step, error, 2);
-            await(injected::hasThrown);
+            await("the error", injected::hasThrown);
         } else {
             final Call call = CALLS.get(random.nextInt(CALLS.size()));
             // The second one may hit the handler of the first.
@@ -114,7 +109,9 @@ class InjectedErrorTest {
             }
         }
         writeRecords(log, policy);
-        await(() -> log.isFailed() || (log.flushedOffset() == RECORDS && hasOnlyRetainedFiles(log, policy)));
+        await(
+                "a failure, or a flush and retention",
+                () -> log.isFailed() || (log.flushedOffset() == RECORDS && hasOnlyRetainedFiles(log, policy)));
         disk.heal();
 
         if (log.isFailed()) {
@@ -164,7 +161,7 @@ class InjectedErrorTest {
                 if (offset % 20 == 19) {
                     log.positions().commit("reader", offset);
                 } else if (offset % 20 == 9) {
-                    await(() -> log.isFailed() || log.flushedOffset() > offset - 5);
+                    await("a failure or a flush", () -> log.isFailed() || log.flushedOffset() > offset - 5);
                 } else if (offset == RECORDS / 2 && policy.compacts()) {
                     log.compact();
                 }
@@ -213,10 +210,12 @@ class InjectedErrorTest {
             for (int i = 0; i < RECORDS; i++) {
                 log.append(key(i), value(i));
             }
-            await(() -> disk.failures() > 5);
+            await("repeated errors", () -> disk.failures() > 5);
             disk.heal();
 
-            await(() -> log.flushedOffset() == RECORDS && hasOnlyRetainedFiles(log, CleanupPolicy.DELETE));
+            await(
+                    "a flush and retention",
+                    () -> log.flushedOffset() == RECORDS && hasOnlyRetainedFiles(log, CleanupPolicy.DELETE));
             assertFalse(log.isFailed());
         }
         assertIntact(RECORDS);

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -79,9 +80,7 @@ class LogConcurrencyTest {
                     epoch++;
                 }
             }
-            while (reads.get() < 1000 && !isStopped.get()) {
-                Thread.onSpinWait();
-            }
+            await("enough reads", () -> reads.get() >= 1000 || isStopped.get());
             isStopped.set(true);
             for (final Thread thread : threads) {
                 thread.join();

@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import static io.tidemark.log.TestBatches.append;
 import static io.tidemark.log.TestBatches.records;
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -569,9 +570,7 @@ class LogRetentionTest {
             }
             final Thread maintenance = new Thread(store::maintain);
             maintenance.start();
-            while (maintenance.isAlive() && maintenance.getState() != Thread.State.BLOCKED) {
-                Thread.onSpinWait();
-            }
+            await("maintenance blocks", () -> !maintenance.isAlive() || maintenance.getState() == Thread.State.BLOCKED);
             awaitStall(stalled);
             stalled.release();
             run(maintenance, false);

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,7 +12,6 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.store.StoreBudgets;
-import io.tidemark.watchdog.TestDeadline;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.WeakReference;
@@ -27,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -58,10 +57,6 @@ class LogRuntimeTest {
     Path directory;
 
     private final LogRuntime runtime = new LogRuntime(LogStoreConfig.defaults());
-
-    private static void await(BooleanSupplier condition) {
-        TestDeadline.await("the state of the runtime", condition);
-    }
 
     private LogStore store(String name, FileSystem disk, NanoClock clock) {
         final LogStoreConfig config = LogStoreConfig.defaults();
@@ -97,9 +92,9 @@ class LogRuntimeTest {
                     .findAny()
                     .orElseThrow();
             own.interrupt();
-            while (own.isAlive() && (own.isInterrupted() || own.getState() != Thread.State.TIMED_WAITING)) {
-                Thread.onSpinWait();
-            }
+            await(
+                    "the thread waits again",
+                    () -> !own.isAlive() || (!own.isInterrupted() && own.getState() == Thread.State.TIMED_WAITING));
             log.append(new byte[10]);
             assertFalse(log.isFailed());
         }
@@ -128,9 +123,7 @@ class LogRuntimeTest {
         } catch (final StorageException e) {
             assertTrue(log.isFailed(), e::toString);
         }
-        while (!log.isFailed()) {
-            Thread.onSpinWait();
-        }
+        await("the log fails", log::isFailed);
         assertThrows(StorageException.class, () -> log.append(new byte[10]));
         disk.heal();
         log.close();
@@ -155,9 +148,7 @@ class LogRuntimeTest {
             other.start();
             appends.run();
             other.join();
-            while (log.logStartOffset() == 0) {
-                Thread.onSpinWait();
-            }
+            await("retention", () -> log.logStartOffset() > 0);
             assertEquals(100, log.logEndOffset());
         }
     }
@@ -177,7 +168,7 @@ class LogRuntimeTest {
             stalled.awaitStall();
             try (Log log = open("healthy", new SystemFileSystem(), COMPACTED)) {
                 appendValues(log, 30);
-                await(() -> log.cleanedOffset() > 0);
+                await("a compaction", () -> log.cleanedOffset() > 0);
             }
         } finally {
             stalled.release();
@@ -200,11 +191,11 @@ class LogRuntimeTest {
                 });
                 each.suspect(new InternalError("injected"));
             }
-            await(() -> heard.get() >= 8);
+            await("eight failures", () -> heard.get() >= 8);
             log.append(new byte[10]);
-            await(() -> log.flushedOffset() == 1);
+            await("a flush", () -> log.flushedOffset() == 1);
             released.complete(null);
-            await(() -> heard.get() == 10);
+            await("ten failures", () -> heard.get() == 10);
         } finally {
             released.complete(null);
             failed.forEach(Log::close);
@@ -218,9 +209,11 @@ class LogRuntimeTest {
         try (Log log = StandaloneLogs.open(store, FLUSHING, true)) {
             for (int count = 1; count <= 2; count++) {
                 final long end = log.append(new byte[10]) + 1;
-                await(() -> log.flushedOffset() == end);
+                await("a flush", () -> log.flushedOffset() == end);
                 skippedNs.addAndGet(TimeUnit.MINUTES.toNanos(1));
-                await(() -> !log.core().active().isWriting());
+                await(
+                        "an idle log closes its segment",
+                        () -> !log.core().active().isWriting());
             }
             assertEquals(2, log.read(0, 10).size());
         }
@@ -236,7 +229,9 @@ class LogRuntimeTest {
             logs.forEach(log -> log.append(new byte[10]));
             store.maintain();
             nowNs.set(TimeUnit.SECONDS.toNanos(5));
-            await(() -> logs.stream().anyMatch(log -> !log.core().active().isWriting()));
+            await(
+                    "an idle log closes its segment",
+                    () -> logs.stream().anyMatch(log -> !log.core().active().isWriting()));
         }
     }
 
@@ -256,7 +251,7 @@ class LogRuntimeTest {
             logs.stream()
                     .limit(12)
                     .forEach(log -> assertEquals(5, log.read(0, 100).size()));
-            await(() -> logs.stream().allMatch(log -> log.cleanedOffset() > 0));
+            await("all compactions", () -> logs.stream().allMatch(log -> log.cleanedOffset() > 0));
         } finally {
             logs.forEach(Log::close);
         }
@@ -287,7 +282,7 @@ class LogRuntimeTest {
             appendValues(orders, 3);
             CompletableFuture.runAsync(() -> appendValues(orders, 2)).join();
             appendValues(mails, 1);
-            await(() -> orders.flushedOffset() == 5 && mails.flushedOffset() == 1);
+            await("both flushes", () -> orders.flushedOffset() == 5 && mails.flushedOffset() == 1);
             orders.positions().commit("relay", 4);
             mails.positions().commit("relay", 1);
             mails.close();
@@ -311,7 +306,7 @@ class LogRuntimeTest {
     @Test
     void shouldReleaseItsClassLoaderAfterTheLastClose() throws Exception {
         final WeakReference<ClassLoader> loader = useInOwnLoader();
-        await(() -> {
+        await("the class loader is collected", () -> {
             System.gc();
             return loader.get() == null;
         });

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -159,9 +160,7 @@ class ReaderSafetyTest {
             final FutureTask<Optional<LogRecord>> next = new FutureTask<>(() -> tail.next(LogConfig.FOREVER));
             final Thread thread = new Thread(next);
             thread.start();
-            while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
-                Thread.onSpinWait();
-            }
+            await("the tail waits", () -> !thread.isAlive() || thread.getState() == Thread.State.TIMED_WAITING);
             if (byMaintenance) {
                 append(log, 1);
             } else {

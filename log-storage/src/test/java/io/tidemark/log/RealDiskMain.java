@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.watchdog.TestDeadline.await;
 
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
@@ -18,7 +18,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
 
@@ -197,14 +196,6 @@ final class RealDiskMain {
         }));
         thread.start();
         return thread;
-    }
-
-    private static void await(String what, BooleanSupplier condition) {
-        final long startNs = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            require(System.nanoTime() - startNs < DEADLINE.toNanos(), "not in time: " + what);
-            Thread.onSpinWait();
-        }
     }
 
     /** A store for which a minute is over in a millisecond, so that it checks its closed segments all the time. */

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -310,9 +311,9 @@ class StoreScrubberTest {
             isTruncating.set(true);
             final Thread maintenance = new Thread(() -> maintainForAnInterval(store));
             final Thread watcher = new Thread(() -> {
-                while (maintenance.isAlive() && maintenance.getState() != Thread.State.BLOCKED) {
-                    Thread.onSpinWait();
-                }
+                await(
+                        "maintenance blocks",
+                        () -> !maintenance.isAlive() || maintenance.getState() == Thread.State.BLOCKED);
                 stalled.release();
             });
             final Thread starter = new Thread(() -> {

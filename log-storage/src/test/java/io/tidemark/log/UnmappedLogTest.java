@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -135,9 +136,7 @@ class UnmappedLogTest {
             stalled.awaitStall();
             final long renames = files.calls(Call.RENAME);
             deleter.start();
-            while (deleter.isAlive() && deleter.getState() != Thread.State.TIMED_WAITING) {
-                Thread.onSpinWait();
-            }
+            await("the deletion waits", () -> !deleter.isAlive() || deleter.getState() == Thread.State.TIMED_WAITING);
             assertEquals(renames, files.calls(Call.RENAME));
         } finally {
             stalled.release();

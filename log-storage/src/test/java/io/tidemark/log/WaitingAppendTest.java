@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -42,9 +43,7 @@ class WaitingAppendTest {
         Producer(Callable<Long> append) {
             super(append);
             thread.start();
-            while (!isDone() && !isWaiting()) {
-                Thread.onSpinWait();
-            }
+            await("the append waits", () -> isDone() || isWaiting());
             assertFalse(isDone(), () -> "the append did not wait, but failed: " + failure());
         }
 

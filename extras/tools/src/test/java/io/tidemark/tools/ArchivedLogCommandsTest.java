@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,10 +31,7 @@ final class ArchivedLogCommandsTest {
             ArchivedLog.append(log, 100);
             log.deleteRecordsBefore(3);
             log.positions().commit("billing", 7);
-            while (log.remoteStatus().localStartOffset() < 400
-                    && !Thread.currentThread().isInterrupted()) {
-                LockSupport.parkNanos(1_000_000);
-            }
+            await("local retention", () -> log.remoteStatus().localStartOffset() >= 400);
             assertArrayEquals(ArchivedLog.value(7), log.read(7, 1).get(0).value());
         }
     }

@@ -1,12 +1,13 @@
 package io.tidemark.broker.internal.http;
 
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.tidemark.coordination.Await;
 import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.io.Writer;
@@ -20,6 +21,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /** One tab of headless Chromium, driven through the DevTools pipe. It can reach only 127.0.0.1. */
 final class Chromium {
@@ -96,12 +98,12 @@ final class Chromium {
         return field(call("Runtime.evaluate", "\"expression\":" + quote(script)), "value");
     }
 
-    void await(String expected, String script) throws Exception {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-        for (String value = evaluate(script); !value.equals(expected); value = evaluate(script)) {
-            assertTrue(System.nanoTime() - deadlineNs < 0, script + " is " + value + ", not " + expected + errors);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-        }
+    void await(String expected, String script) {
+        Supplier<String> value = () -> assertDoesNotThrow(() -> evaluate(script));
+        Await.until(
+                () -> script + " is " + value.get() + ", not " + expected + errors,
+                () -> value.get().equals(expected),
+                () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)));
     }
 
     void type(String text) throws Exception {

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.producer;
 
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -522,9 +523,9 @@ class ProducerTest {
             senders.add(sender);
             sender.start();
         }
-        while (!senders.stream().allMatch(sender -> sender.getState() == Thread.State.TIMED_WAITING)) {
-            Thread.onSpinWait();
-        }
+        await(
+                "the senders wait",
+                () -> senders.stream().allMatch(sender -> sender.getState() == Thread.State.TIMED_WAITING));
         client.close(Duration.ZERO);
         ends.forEach(end -> assertInstanceOf(ClientClosedException.class, Await.value(end)));
     }
