@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,21 +74,7 @@ public record StoreState(
     }
 
     public StoreState with(ClockCheckpoint note) {
-        return new StoreState(
-                run,
-                incarnation,
-                intactSince,
-                storedSince,
-                lossPossible,
-                machineEnded,
-                bootId,
-                mountId,
-                controllerEpoch,
-                note,
-                copy,
-                recordsImports,
-                lostLogs,
-                features);
+        return with(run, controllerEpoch, note, features);
     }
 
     /** The state after any log may have lost records, flushed or not. */
@@ -121,27 +106,27 @@ public record StoreState(
 
     /** The same state under the next run number. */
     public StoreState withNextRun() {
-        return new StoreState(
-                run + 1,
-                incarnation,
-                intactSince,
-                storedSince,
-                lossPossible,
-                machineEnded,
-                bootId,
-                mountId,
-                controllerEpoch,
-                clock,
-                copy,
-                recordsImports,
-                lostLogs,
-                features);
+        return with(run + 1, controllerEpoch, clock, features);
     }
 
     /** The state after a controller epoch was seen. */
     public StoreState withControllerEpoch(long epoch) {
+        return with(run, epoch, clock, features);
+    }
+
+    /** The state of a directory that uses a feature. */
+    public StoreState with(LogFeature feature) {
+        return with(run, controllerEpoch, clock, FeatureList.of(each -> each == feature || features.contains(each)));
+    }
+
+    /** The state of a directory that does not use a feature. */
+    public StoreState without(LogFeature feature) {
+        return with(run, controllerEpoch, clock, FeatureList.of(each -> each != feature && features.contains(each)));
+    }
+
+    private StoreState with(long newRun, long epoch, ClockCheckpoint note, Set<LogFeature> used) {
         return new StoreState(
-                run,
+                newRun,
                 incarnation,
                 intactSince,
                 storedSince,
@@ -150,39 +135,11 @@ public record StoreState(
                 bootId,
                 mountId,
                 epoch,
-                clock,
+                note,
                 copy,
                 recordsImports,
                 lostLogs,
-                features);
-    }
-
-    /** The state of a directory that uses a feature. */
-    public StoreState with(LogFeature feature) {
-        return withFeatures(each -> each == feature || features.contains(each));
-    }
-
-    /** The state of a directory that does not use a feature. */
-    public StoreState without(LogFeature feature) {
-        return withFeatures(each -> each != feature && features.contains(each));
-    }
-
-    private StoreState withFeatures(Predicate<LogFeature> isUsed) {
-        return new StoreState(
-                run,
-                incarnation,
-                intactSince,
-                storedSince,
-                lossPossible,
-                machineEnded,
-                bootId,
-                mountId,
-                controllerEpoch,
-                clock,
-                copy,
-                recordsImports,
-                lostLogs,
-                FeatureList.of(isUsed));
+                used);
     }
 
     /**
