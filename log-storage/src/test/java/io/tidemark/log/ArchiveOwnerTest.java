@@ -29,6 +29,7 @@ import io.tidemark.log.remote.Home;
 import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.log.upload.Claim;
 import io.tidemark.log.upload.Manifest;
+import io.tidemark.log.upload.Standing;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -362,7 +363,8 @@ class ArchiveOwnerTest {
     /** Release 0.4 records neither a home nor a token. */
     private void writeAsRelease04(String name) throws Exception {
         write(name);
-        new RemoteFile(store.location(), 0, claimAsRelease04("f".repeat(16))).write(DISK, path(name + "/log-0"));
+        new RemoteFile(store.location(), 0, claimAsRelease04("f".repeat(16)), Home.UNKNOWN, Standing.OWNER)
+                .write(DISK, path(name + "/log-0"));
     }
 
     @ParameterizedTest

@@ -17,10 +17,6 @@ import java.util.random.RandomGenerator;
 public final class ReplicaPlacement {
     private ReplicaPlacement() {}
 
-    public static List<List<Integer>> sequential(List<Integer> brokers, int partitions, int replicationFactor) {
-        return sequential(brokers, 0, partitions, replicationFactor);
-    }
-
     /** Places added partitions as if the topic had been created with them. */
     public static List<List<Integer>> sequential(
             List<Integer> brokers, int firstPartition, int partitions, int replicationFactor) {

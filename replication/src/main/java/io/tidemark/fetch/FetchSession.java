@@ -56,14 +56,6 @@ public final class FetchSession {
         this.incarnation = incarnation;
     }
 
-    public int broker() {
-        return broker;
-    }
-
-    public long incarnation() {
-        return incarnation;
-    }
-
     void makeReady(FetchEntry entry) {
         if (!entry.ready) {
             entry.ready = true;

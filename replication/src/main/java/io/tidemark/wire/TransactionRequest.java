@@ -81,9 +81,5 @@ public sealed interface TransactionRequest extends GroupRequest {
 
         /** Asks for all ids in one reply, as release 0.4 does. Fails if there are too many. */
         public static final long NO_PAGE = -1;
-
-        public ListTransactions(int groupsPartition) {
-            this(groupsPartition, false, NO_PAGE);
-        }
     }
 }

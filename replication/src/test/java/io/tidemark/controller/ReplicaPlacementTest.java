@@ -31,12 +31,12 @@ class ReplicaPlacementTest {
     void shouldPlaceByPosition() {
         assertEquals(
                 List.of(List.of(1, 2), List.of(2, 3), List.of(3, 1), List.of(1, 2)),
-                ReplicaPlacement.sequential(List.of(1, 2, 3), 4, 2));
+                ReplicaPlacement.sequential(List.of(1, 2, 3), 0, 4, 2));
     }
 
     @Test
     void shouldRejectMoreReplicasThanBrokers() {
-        assertThrows(IllegalArgumentException.class, () -> ReplicaPlacement.sequential(List.of(1, 2), 1, 3));
+        assertThrows(IllegalArgumentException.class, () -> ReplicaPlacement.sequential(List.of(1, 2), 0, 1, 3));
         assertThrows(IllegalArgumentException.class, () -> ReplicaPlacement.spread(brokers(2, 0), 0, 1, new Random(1)));
         assertThrows(IllegalArgumentException.class, () -> ReplicaPlacement.spread(brokers(2, 0), 1, 0, new Random(1)));
     }

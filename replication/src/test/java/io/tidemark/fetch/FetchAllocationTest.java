@@ -171,7 +171,8 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     void shouldReplyToParkedFetchesWithoutGarbage() {
         Replica self = new Replica(1, 1);
         List<Replica> both = List.of(self, new Replica(FOLLOWER, 1));
-        PartitionLeader leader = new PartitionLeader(ID, self, LagLimit.ofTime(Long.MAX_VALUE / 4), this);
+        PartitionLeader leader =
+                new PartitionLeader(ID, self, new LagLimit(Long.MAX_VALUE / 4, LagLimit.NO_LIMIT), this);
         leader.onBrokers(both, 0);
         PartitionState state = PartitionState.initial(List.of(1, FOLLOWER), both, 2, Durability.REPLICATED, 1);
         log.startEpoch(state.leaderEpoch());

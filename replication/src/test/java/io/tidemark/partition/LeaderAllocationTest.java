@@ -30,7 +30,10 @@ class LeaderAllocationTest {
         Replica self = new Replica(0, 1);
         List<Replica> all = List.of(self, new Replica(1, 1), new Replica(2, 1));
         PartitionLeader leader = new PartitionLeader(
-                new PartitionId(new UUID(0, 1), 0), self, LagLimit.ofTime(1_000_000), new LeaderDecisions() {
+                new PartitionId(new UUID(0, 1), 0),
+                self,
+                new LagLimit(1_000_000, LagLimit.NO_LIMIT),
+                new LeaderDecisions() {
                     @Override
                     public boolean isIsrFrozen() {
                         return false;

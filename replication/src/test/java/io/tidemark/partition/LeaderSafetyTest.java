@@ -87,7 +87,10 @@ class LeaderSafetyTest {
                 List.of(),
                 RecordLoss.NONE);
         PartitionLeader leader = new PartitionLeader(
-                new PartitionId(new UUID(0, 1), 0), self, LagLimit.ofTime(LAG), new RecordedDecisions());
+                new PartitionId(new UUID(0, 1), 0),
+                self,
+                new LagLimit(LAG, LagLimit.NO_LIMIT),
+                new RecordedDecisions());
         leader.begin(state, 0, 3, local, 0);
         for (int i = 0; i < 2; i++) {
             if (fetched[i] >= 0) {
@@ -151,7 +154,8 @@ class LeaderSafetyTest {
             logEnd = random.nextInt(20);
             initialHighWatermark = logEnd == 0 ? 0 : random.nextInt((int) logEnd);
             highWatermark = initialHighWatermark;
-            leader = new PartitionLeader(new PartitionId(new UUID(0, 1), 0), self, LagLimit.ofTime(LAG), this);
+            leader = new PartitionLeader(
+                    new PartitionId(new UUID(0, 1), 0), self, new LagLimit(LAG, LagLimit.NO_LIMIT), this);
             tellRegistrations();
             leader.begin(stored, 0, logEnd, initialHighWatermark, now);
         }

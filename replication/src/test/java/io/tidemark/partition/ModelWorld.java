@@ -361,7 +361,7 @@ final class ModelWorld {
         for (int i = 0; i < committed.size(); i++) {
             require(has(node, i), "I-01", "a leader without what is committed: ", node.self());
         }
-        PartitionLeader leader = new PartitionLeader(ID, node.self(), LagLimit.ofTime(LAG_NS), node);
+        PartitionLeader leader = new PartitionLeader(ID, node.self(), new LagLimit(LAG_NS, LagLimit.NO_LIMIT), node);
         node.leader = leader;
         leader.onBrokers(running(), nowNs);
         node.knowsBrokers = true;

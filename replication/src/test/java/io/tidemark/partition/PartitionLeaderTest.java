@@ -23,7 +23,7 @@ class PartitionLeaderTest {
 
     private final RecordedDecisions out = new RecordedDecisions();
     private final PartitionLeader leader =
-            new PartitionLeader(new PartitionId(new UUID(1, 2), 0), A, LagLimit.ofTime(LAG), out);
+            new PartitionLeader(new PartitionId(new UUID(1, 2), 0), A, new LagLimit(LAG, LagLimit.NO_LIMIT), out);
 
     private static PartitionState state(List<Replica> isr, List<Replica> elr) {
         return state(isr, elr, Durability.REPLICATED);
@@ -206,8 +206,8 @@ class PartitionLeaderTest {
     @Test
     void shouldClampLocalWatermarkToLog() {
         for (long hint : new long[] {1_000_000_000L, -5, 100, Long.MIN_VALUE, Long.MAX_VALUE}) {
-            PartitionLeader fresh =
-                    new PartitionLeader(new PartitionId(new UUID(1, 2), 0), A, LagLimit.ofTime(LAG), out);
+            PartitionLeader fresh = new PartitionLeader(
+                    new PartitionId(new UUID(1, 2), 0), A, new LagLimit(LAG, LagLimit.NO_LIMIT), out);
             fresh.begin(state(List.of(A, B), List.of()), 200, 300, hint, 0);
             assertTrue(fresh.highWatermark() >= 200 && fresh.highWatermark() <= 300, "hint=" + hint);
         }
@@ -386,15 +386,15 @@ class PartitionLeaderTest {
     @Test
     void shouldRejectUseBeforeTheFirstEpoch() {
         assertThrows(IllegalStateException.class, () -> leader.tick(0));
-        assertThrows(IllegalArgumentException.class, () -> LagLimit.ofTime(0));
+        assertThrows(IllegalArgumentException.class, () -> new LagLimit(0, LagLimit.NO_LIMIT));
     }
 
     @Test
     void shouldNotAllocateForAppendsAndFetches() {
         com.sun.management.ThreadMXBean threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
         long[] highWatermark = new long[1];
-        PartitionLeader steady =
-                new PartitionLeader(new PartitionId(new UUID(1, 2), 0), A, LagLimit.ofTime(LAG), new LeaderDecisions() {
+        PartitionLeader steady = new PartitionLeader(
+                new PartitionId(new UUID(1, 2), 0), A, new LagLimit(LAG, LagLimit.NO_LIMIT), new LeaderDecisions() {
                     @Override
                     public boolean isIsrFrozen() {
                         return false;

@@ -36,11 +36,6 @@ public record RemoteFile(String location, long deletedBelow, Manifest manifest, 
             Pattern.compile("\nhome=(-?\\d+) (-?\\d+) (-?\\d+) (\\S*) (\\S*) (open|closed)\n");
     private static final Pattern STANDING = Pattern.compile("\nstanding=([0-9a-f]*) (\\d+) (\\d+) ([^\n]*)\n");
 
-    /** For a log that has just written the manifest, and has not recorded its home. */
-    public RemoteFile(String location, long deletedBelow, Manifest manifest) {
-        this(location, deletedBelow, manifest, Home.UNKNOWN, Standing.OWNER);
-    }
-
     /** Returns null if the file is missing or corrupt. */
     public static @Nullable RemoteFile read(FileSystem fileSystem, Path logDirectory) throws IOException {
         final String text = SmallFile.readSealed(fileSystem, LogFile.REMOTE.in(logDirectory));

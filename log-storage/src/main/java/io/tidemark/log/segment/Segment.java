@@ -8,7 +8,6 @@ import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.io.FileHandle;
-import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
@@ -143,10 +142,6 @@ public final class Segment {
 
     MappingCache cache() {
         return directory.cache();
-    }
-
-    FileSystem fileSystem() {
-        return directory.fileSystem();
     }
 
     public int size() {

@@ -131,16 +131,11 @@ public final class ActiveSegment {
     }
 
     /**
-     * Returns the writer for a batch.
+     * Returns the writer for a batch. For a use that may take from the disk reserve, the writer has the blocks for it.
      *
      * @param nextBase the base offset of a new segment, if one is needed
      * @param settle writes buffered batches before a roll
      */
-    SegmentWriter writerFor(int length, long nextBase, long lastOffset, Runnable settle) throws IOException {
-        return writerFor(length, nextBase, lastOffset, settle, Use.APPEND);
-    }
-
-    /** For a use that may take from the disk reserve, the writer that is returned has the blocks for the batch. */
     SegmentWriter writerFor(int length, long nextBase, long lastOffset, Runnable settle, Use use) throws IOException {
         SegmentWriter writer = current;
         if (writer != null && writer.isEmptyAndSmallerThan(length)) {

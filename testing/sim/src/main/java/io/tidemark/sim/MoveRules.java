@@ -93,10 +93,6 @@ final class MoveRules {
         return phase;
     }
 
-    int openings() {
-        return openings;
-    }
-
     /** The listener runs inside the write that starts a phase, so it must not use the stores. */
     void onPhase(Consumer<Phase> newListener) {
         listener = newListener;

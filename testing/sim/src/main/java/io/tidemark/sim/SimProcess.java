@@ -184,10 +184,6 @@ class SimProcess {
             stalledUntilNs = world.scheduler().nowNs() + forNs;
         }
 
-        boolean isStopped() {
-            return stopped;
-        }
-
         void wake() {
             plan(world.stepDelayNs(machine));
         }

@@ -62,14 +62,6 @@ final class SimRun {
         return new SimRun(seed, parameters, FaultPlan.of(seed, plan, parameters, FAULTS_NS), traces);
     }
 
-    Parameters parameters() {
-        return parameters;
-    }
-
-    List<Fault> faults() {
-        return faults;
-    }
-
     boolean hadUncleanElection() {
         return uncleanElection;
     }

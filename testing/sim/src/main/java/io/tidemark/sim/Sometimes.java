@@ -135,8 +135,4 @@ final class Sometimes {
     Map<String, Integer> counts() {
         return counts;
     }
-
-    void addTo(Map<String, Integer> sums) {
-        counts.forEach((state, count) -> sums.merge(state, count, Integer::sum));
-    }
 }
