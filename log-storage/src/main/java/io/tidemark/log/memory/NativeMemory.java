@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import org.agrona.BufferUtil;
 import org.agrona.LangUtil;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,19 +21,20 @@ public final class NativeMemory implements AutoCloseable {
      * {@code invokeCleaner} prints a warning from JDK 24 on, but that JDK's checksums and channels reject the buffers
      * of a shared arena (JDK-8357145). Where Agrona's classes work, so does its cleaner, which is the cheapest.
      */
-    private static final boolean USES_ARENAS = Runtime.version().feature() >= 25 && !hasAgronasCleaner();
+    static final boolean USES_ARENAS = Runtime.version().feature() >= 25 && !Buffers.IS_UNSAFE;
 
     private static final @Nullable MethodHandle CLEANER = USES_ARENAS ? null : findCleaner();
 
     private final ByteBuffer bytes;
     private final @Nullable SharedArena arena;
+    private boolean isClosed;
 
     NativeMemory(ByteBuffer bytes, @Nullable SharedArena arena) {
         this.bytes = bytes;
         this.arena = arena;
     }
 
-    /** Allocates a direct buffer of zeros. */
+    /** Allocates a direct buffer, whose content is undefined. */
     public static NativeMemory allocate(int size) {
         return USES_ARENAS ? SharedArena.allocate(size) : new NativeMemory(ByteBuffer.allocateDirect(size), null);
     }
@@ -53,7 +53,7 @@ public final class NativeMemory implements AutoCloseable {
 
     /** Returns the allocated bytes in this JVM that its pool of direct buffers does not count. */
     public static long uncountedBytes() {
-        return USES_ARENAS ? SharedArena.allocatedBytes() : 0;
+        return USES_ARENAS ? SharedArena.usedBytes() : 0;
     }
 
     /** Returns the memory, always as the same buffer. Using it or a view after {@link #close} can crash the JVM. */
@@ -63,9 +63,13 @@ public final class NativeMemory implements AutoCloseable {
 
     /** Releases the memory. Idempotent, and for any thread. */
     @Override
-    public void close() {
+    public synchronized void close() {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
         if (arena != null) {
-            arena.close();
+            arena.release();
         } else if (CLEANER != null) {
             try {
                 CLEANER.invokeExact(bytes);
@@ -77,14 +81,10 @@ public final class NativeMemory implements AutoCloseable {
         }
     }
 
-    private static boolean hasAgronasCleaner() {
-        return Buffers.empty() instanceof UnsafeBuffer;
-    }
-
     /** Returns null if the JVM lacks the module jdk.unsupported, or denies the access. */
     private static @Nullable MethodHandle findCleaner() {
         try {
-            if (hasAgronasCleaner()) {
+            if (Buffers.IS_UNSAFE) {
                 return MethodHandles.lookup()
                         .findStatic(BufferUtil.class, "free", methodType(void.class, ByteBuffer.class));
             }

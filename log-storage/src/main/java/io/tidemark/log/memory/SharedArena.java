@@ -6,15 +6,17 @@ import java.io.IOException;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.ref.Cleaner;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.concurrent.atomic.AtomicLong;
+import org.agrona.BitUtil;
 import org.agrona.LangUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A shared {@code java.lang.foreign.Arena} with one segment, through method handles because the code compiles for JDK
- * 17. Closing one takes a handshake with every thread of the JVM, so callers should reuse their memory.
+ * 17. Thread-safe.
  */
 final class SharedArena {
     private static final MethodHandle OF_SHARED;
@@ -26,6 +28,8 @@ final class SharedArena {
     private static final Cleaner FORGOTTEN = Cleaner.create();
 
     private static final AtomicLong ALLOCATED_BYTES = new AtomicLong();
+    private static final SpareArenas SPARE = new SpareArenas();
+    private static final int SIZE_STEP = 1024;
 
     static {
         try {
@@ -45,7 +49,11 @@ final class SharedArena {
     }
 
     private final AutoCloseable arena;
+    /** 0 for a mapping. */
     private final int allocatedBytes;
+    /** Weak, so that a spare arena keeps neither its memory nor this class loader alive. */
+    private WeakReference<@Nullable ByteBuffer> whole = new WeakReference<>(null);
+
     private Cleaner.@Nullable Cleanable registration;
     private boolean isClosed;
 
@@ -61,25 +69,28 @@ final class SharedArena {
     }
 
     static NativeMemory allocate(int size) {
-        return open(size, arena -> ALLOCATE.invoke(arena, (long) size));
+        final int rounded = Math.max(size, BitUtil.align(size, SIZE_STEP));
+        final SharedArena spare = SPARE.take(rounded);
+        final ByteBuffer reused = spare == null ? null : spare.whole.get();
+        return reused != null
+                ? new NativeMemory(reused.slice(0, size), spare)
+                : open(size, rounded, arena -> ALLOCATE.invoke(arena, (long) rounded));
     }
 
     static NativeMemory map(FileChannel channel, FileChannel.MapMode mode, int size) throws IOException {
-        return open(0, arena -> MAP.invoke(channel, mode, 0L, (long) size, arena));
+        return open(size, 0, arena -> MAP.invoke(channel, mode, 0L, (long) size, arena));
     }
 
-    static long allocatedBytes() {
-        return ALLOCATED_BYTES.get();
+    static long usedBytes() {
+        return ALLOCATED_BYTES.get() - SPARE.bytes();
     }
 
     /** Passes on whatever the source throws, including an {@link IOException}. */
-    private static NativeMemory open(int allocatedBytes, SegmentSource source) {
+    private static NativeMemory open(int size, int allocatedBytes, SegmentSource source) {
         SharedArena owner = null;
         try {
             owner = new SharedArena((AutoCloseable) OF_SHARED.invoke(), allocatedBytes);
-            final Object segment = source.createIn(owner.arena);
-            owner.closeWhenUnreachable(segment);
-            return new NativeMemory((ByteBuffer) AS_BYTE_BUFFER.invoke(segment), owner);
+            return new NativeMemory(owner.own(source.createIn(owner.arena)).slice(0, size), owner);
         } catch (final Throwable e) {
             if (owner != null) {
                 owner.close();
@@ -89,9 +100,25 @@ final class SharedArena {
         }
     }
 
-    /** Every view refers to the segment, but a view of a read-only buffer does not refer to that buffer. */
-    private synchronized void closeWhenUnreachable(Object segment) {
+    private synchronized ByteBuffer own(Object segment) throws Throwable {
+        // Every view refers to the segment, but a view of a read-only buffer does not refer to that buffer.
         registration = FORGOTTEN.register(segment, this::close);
+        final ByteBuffer bytes = (ByteBuffer) AS_BYTE_BUFFER.invoke(segment);
+        whole = new WeakReference<>(bytes);
+        return bytes;
+    }
+
+    int allocatedBytes() {
+        return allocatedBytes;
+    }
+
+    /** Unmaps a file, or offers a direct buffer for reuse. */
+    void release() {
+        if (allocatedBytes == 0) {
+            close();
+        } else {
+            SPARE.add(this);
+        }
     }
 
     synchronized void close() {
@@ -107,6 +134,7 @@ final class SharedArena {
             LangUtil.rethrowUnchecked(e);
         }
         isClosed = true;
+        SPARE.remove(this);
         ALLOCATED_BYTES.addAndGet(-allocatedBytes);
         if (registration != null) {
             registration.clean();
