@@ -71,7 +71,6 @@ final class HostProcesses implements AutoCloseable {
     void start(int id) throws IOException {
         ProcessBuilder host = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
                 "-Xmx128m",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",

@@ -100,7 +100,6 @@ public final class LogRescue {
     private Process startWriter() throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Xmx128m",
                         "-Dlogback.configurationFile=logback.xml",
                         "-cp",

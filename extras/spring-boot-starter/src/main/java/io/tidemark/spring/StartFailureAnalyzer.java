@@ -8,8 +8,6 @@ import org.springframework.boot.diagnostics.FailureAnalyzer;
 
 /** Replaces the stack trace of a failed start with its cause and the remedy. */
 final class StartFailureAnalyzer implements FailureAnalyzer {
-    private static final String CLASS_PATH_FLAG = "--add-exports java.base/jdk.internal.misc=ALL-UNNAMED";
-
     @Override
     public @Nullable FailureAnalysis analyze(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -22,12 +20,6 @@ final class StartFailureAnalyzer implements FailureAnalyzer {
     }
 
     private static @Nullable String action(Throwable cause) {
-        if ((cause instanceof BrokerStartException || cause instanceof IllegalStateException)
-                && String.valueOf(cause.getMessage()).contains(CLASS_PATH_FLAG)) {
-            return "Pass " + CLASS_PATH_FLAG + " to the JVM, also in the IDE, in tests, and in spring-boot:run or"
-                    + " bootRun. For java -jar, the manifest entry 'Add-Exports: java.base/jdk.internal.misc'"
-                    + " is enough.";
-        }
         if (cause instanceof InvalidPropertiesException) {
             return "Correct the application's tidemark.* properties.";
         }

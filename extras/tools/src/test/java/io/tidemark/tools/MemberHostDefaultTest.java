@@ -82,7 +82,6 @@ class MemberHostDefaultTest {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx128m",
                 "-XX:TieredStopAtLevel=1",
-                "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
                 "-Djdk.net.hosts.file="
                         + Files.writeString(root.resolve(id + ".hosts"), "127.0.0.1 localhost\n" + names),
                 "--class-path=" + System.getProperty("java.class.path"),

@@ -22,8 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code log verify} in a JVM that cannot open compressed batches: one finding says so, the rest is checked. */
 @Tag("slow")
 class MissingCodecTest {
-    private static final String FLAG = "java.base/jdk.internal.misc=ALL-UNNAMED";
-
     @TempDir
     Path root = Path.of("");
 
@@ -43,12 +41,7 @@ class MissingCodecTest {
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.contains("zstd"))
                 .collect(Collectors.joining(File.pathSeparator));
-        assertOnlyFinding("artifact=com.github.luben:zstd-jni", "--add-exports=" + FLAG, "-cp", classPath);
-    }
-
-    @Test
-    void shouldNameTheFlag() throws Exception {
-        assertOnlyFinding("add: --add-exports " + FLAG, "-cp", System.getProperty("java.class.path"));
+        assertOnlyFinding("artifact=com.github.luben:zstd-jni", "-cp", classPath);
     }
 
     private void assertOnlyFinding(String text, String... options) throws IOException, InterruptedException {

@@ -1,13 +1,14 @@
 package io.tidemark.tools.demo;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.tidemark.tools.system.SharedFiles;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.agrona.ExpandableArrayBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
-import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
-import org.agrona.concurrent.ringbuffer.RingBuffer;
-import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 
 /**
  * A memory-mapped file between the demo and one host: a few control fields, then a ring of the host's sends and their
@@ -15,23 +16,26 @@ import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
  * Any thread of the host may report; one thread of the demo drains.
  */
 final class HostChannel {
-    // Offsets of the control fields.
+    private static final VarHandle LONGS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
+
+    // Offsets of the control fields. The last two count all bytes that were written to the ring and read from it.
     private static final int FIRST_NUMBER = 0;
-    private static final int LIMIT = 4;
-    private static final int LOCAL_RECORDS = 8;
-    private static final int LATENCY_P50 = 16;
-    private static final int LATENCY_P99 = 24;
-    private static final int LATENCY_STATE = 32;
+    private static final int LIMIT = 8;
+    private static final int LOCAL_RECORDS = 16;
+    private static final int LATENCY_P50 = 24;
+    private static final int LATENCY_P99 = 32;
+    private static final int LATENCY_STATE = 40;
+    private static final int WRITTEN = 48;
+    private static final int READ = 56;
     private static final int CONTROL_BYTES = 128;
 
     private static final int LATENCY_REQUESTED = 1;
     private static final int LATENCY_MEASURED = 2;
 
-    // Event types. An event holds the record's number, then its partition, offset or error message.
+    // Event types. An event holds its type and the record's number, then its partition, offset or error message.
     private static final int SENT = 1;
     private static final int ACKNOWLEDGED = 2;
     private static final int FAILED = 3;
-    private static final int DETAIL = Integer.BYTES;
     private static final int MESSAGE_CHARS_MAX = 400;
 
     /** Holds the backlog and a failure event for each of {@link Sender#WINDOW} records in flight. */
@@ -39,9 +43,8 @@ final class HostChannel {
 
     private static final int BACKLOG_BYTES_MAX = 256 << 10;
 
-    private final UnsafeBuffer memory;
-    private final RingBuffer ring;
-    private final ExpandableArrayBuffer event = new ExpandableArrayBuffer();
+    private final ByteBuffer memory;
+    private final ByteBuffer event = ByteBuffer.allocate(3 * Integer.BYTES + MESSAGE_CHARS_MAX);
 
     /** Receives a host's events in the order of reporting. */
     interface Listener {
@@ -53,13 +56,11 @@ final class HostChannel {
     }
 
     private HostChannel(Path file) {
-        memory = new UnsafeBuffer(SharedFiles.map(file));
-        ring = new OneToOneRingBuffer(new UnsafeBuffer(memory, CONTROL_BYTES, memory.capacity() - CONTROL_BYTES));
+        memory = SharedFiles.map(file);
     }
 
     static HostChannel create(Path runDirectory, int broker) {
-        SharedFiles.create(
-                file(runDirectory, broker), new byte[CONTROL_BYTES + RING_BYTES + RingBufferDescriptor.TRAILER_LENGTH]);
+        SharedFiles.create(file(runDirectory, broker), new byte[CONTROL_BYTES + RING_BYTES]);
         return open(runDirectory, broker);
     }
 
@@ -73,87 +74,117 @@ final class HostChannel {
 
     /** Clears the channel, including a partly written event. The host must not be running. */
     void reset(int firstNumber) {
-        memory.setMemory(0, memory.capacity(), (byte) 0);
-        memory.putIntVolatile(FIRST_NUMBER, firstNumber);
+        memory.put(0, new byte[CONTROL_BYTES]);
+        set(FIRST_NUMBER, firstNumber);
     }
 
     int firstNumber() {
-        return memory.getIntVolatile(FIRST_NUMBER);
+        return (int) get(FIRST_NUMBER);
     }
 
     /** Lets the host send its records with numbers below {@code limit}. */
     void allow(int limit) {
-        memory.putIntVolatile(LIMIT, limit);
+        set(LIMIT, limit);
     }
 
     /** Returns whether a record is allowed and the ring has room for its events, so that callbacks never wait. */
     boolean maySend(int number) {
-        return number < memory.getIntVolatile(LIMIT) && ring.size() < BACKLOG_BYTES_MAX;
+        return number < get(LIMIT) && get(WRITTEN) - get(READ) < BACKLOG_BYTES_MAX;
     }
 
     synchronized void reportSent(int number, int partition) {
-        event.putInt(DETAIL, partition);
-        publish(SENT, number, Integer.BYTES);
+        begin(SENT, number).putInt(partition);
+        publish(number);
     }
 
     synchronized void reportAcknowledged(int number, long offset) {
-        event.putLong(DETAIL, offset);
-        publish(ACKNOWLEDGED, number, Long.BYTES);
+        begin(ACKNOWLEDGED, number).putLong(offset);
+        publish(number);
     }
 
     synchronized void reportFailed(int number, String message) {
-        String truncated = message.substring(0, Math.min(message.length(), MESSAGE_CHARS_MAX));
-        publish(FAILED, number, event.putStringAscii(DETAIL, truncated));
+        byte[] text = message.getBytes(US_ASCII);
+        int length = Math.min(text.length, MESSAGE_CHARS_MAX);
+        begin(FAILED, number).putInt(length).put(text, 0, length);
+        publish(number);
     }
 
-    private void publish(int type, int number, int detailBytes) {
-        event.putInt(0, number);
-        if (!ring.write(type, event, 0, DETAIL + detailBytes)) {
+    private ByteBuffer begin(int type, int number) {
+        return event.clear().putInt(type).putInt(number);
+    }
+
+    private void publish(int number) {
+        long written = get(WRITTEN);
+        if (written + event.position() - get(READ) > RING_BYTES) {
             throw new IllegalStateException("the channel to the demo is full: record=" + number);
         }
+        for (int i = 0; i < event.position(); i++) {
+            memory.put(indexOf(written + i), event.get(i));
+        }
+        set(WRITTEN, written + event.position());
     }
 
     /** Delivers every event that was reported before this call. */
     void drain(Listener listener) {
-        // A read stops at the end of the buffer, so a second one is needed when the events wrap around.
-        for (int pass = 0; pass < 2; pass++) {
-            ring.read((type, buffer, index, length) -> {
-                int number = buffer.getInt(index);
-                switch (type) {
-                    case SENT -> listener.onSent(number, buffer.getInt(index + DETAIL));
-                    case ACKNOWLEDGED -> listener.onAcknowledged(number, buffer.getLong(index + DETAIL));
-                    case FAILED -> listener.onFailed(number, buffer.getStringAscii(index + DETAIL));
-                    default -> throw new IllegalStateException("unknown event from a host: type=" + type);
+        long read = get(READ);
+        ByteBuffer events = ByteBuffer.allocate((int) (get(WRITTEN) - read));
+        for (int i = 0; i < events.capacity(); i++) {
+            events.put(i, memory.get(indexOf(read + i)));
+        }
+        set(READ, read + events.capacity());
+        while (events.hasRemaining()) {
+            int type = events.getInt();
+            int number = events.getInt();
+            switch (type) {
+                case SENT -> listener.onSent(number, events.getInt());
+                case ACKNOWLEDGED -> listener.onAcknowledged(number, events.getLong());
+                case FAILED -> {
+                    byte[] text = new byte[events.getInt()];
+                    events.get(text);
+                    listener.onFailed(number, new String(text, US_ASCII));
                 }
-            });
+                default -> throw new IllegalStateException("unknown event from a host: type=" + type);
+            }
         }
     }
 
+    private static int indexOf(long position) {
+        return CONTROL_BYTES + (int) (position % RING_BYTES);
+    }
+
+    private long get(int field) {
+        return (long) LONGS.getVolatile(memory, field);
+    }
+
+    private void set(int field, long value) {
+        LONGS.setVolatile(memory, field, value);
+    }
+
     void reportLocalRecords(long count) {
-        memory.putLongVolatile(LOCAL_RECORDS, count);
+        set(LOCAL_RECORDS, count);
     }
 
     long localRecords() {
-        return memory.getLongVolatile(LOCAL_RECORDS);
+        return get(LOCAL_RECORDS);
     }
 
     void requestLatency() {
-        memory.putIntVolatile(LATENCY_STATE, LATENCY_REQUESTED);
+        set(LATENCY_STATE, LATENCY_REQUESTED);
     }
 
     boolean isLatencyRequested() {
-        return memory.getIntVolatile(LATENCY_STATE) == LATENCY_REQUESTED;
+        return get(LATENCY_STATE) == LATENCY_REQUESTED;
     }
 
     void reportLatency(CommitLatency latency) {
-        memory.putLong(LATENCY_P50, latency.p50Micros());
-        memory.putLong(LATENCY_P99, latency.p99Micros());
-        memory.putIntVolatile(LATENCY_STATE, LATENCY_MEASURED);
+        set(LATENCY_P50, latency.p50Micros());
+        set(LATENCY_P99, latency.p99Micros());
+        set(LATENCY_STATE, LATENCY_MEASURED);
     }
 
     Optional<CommitLatency> latency() {
-        return memory.getIntVolatile(LATENCY_STATE) == LATENCY_MEASURED
-                ? Optional.of(new CommitLatency(memory.getLong(LATENCY_P50), memory.getLong(LATENCY_P99)))
+        return get(LATENCY_STATE) == LATENCY_MEASURED
+                ? Optional.of(new CommitLatency(get(LATENCY_P50), get(LATENCY_P99)))
                 : Optional.empty();
     }
 }

@@ -16,7 +16,7 @@ record StaleNotice(PrintStream err) implements Function<Path, Set<Path>> {
         try {
             stale = Log.staleFiles(logDirectory);
         } catch (StorageException | IllegalStateException e) {
-            // The command reports a damaged log itself, and also runs without the JVM flag that this search needs.
+            // The command reports a damaged log itself.
             return Set.of();
         }
         // Without a stale segment, each file is harmless and gets its usual finding.

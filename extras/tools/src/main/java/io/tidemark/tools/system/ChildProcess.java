@@ -58,15 +58,13 @@ public final class ChildProcess {
     public static ChildProcess start(Command command) {
         List<String> line = new ArrayList<>();
         line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        line.add("--add-exports");
-        line.add("java.base/jdk.internal.misc=ALL-UNNAMED");
         String classes = System.getProperty(CLASSES);
         if (classes != null) {
             line.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:cds*=off", "-D" + CLASSES + "=" + classes));
         }
-        // A limit on the JIT compiler saves the most CPU in short-lived children.
+        // A limit on the JIT compiler saves the most CPU in short-lived children. The export selects Agrona's buffers.
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(option -> option.startsWith("-XX:TieredStopAtLevel="))
+                .filter(option -> option.startsWith("-XX:TieredStopAtLevel=") || option.startsWith("--add-exports"))
                 .forEach(line::add);
         line.addAll(command.jvmOptions());
         if (!command.jvmOptions().contains("-cp")) {
