@@ -84,14 +84,17 @@
     <example-projects.skip>${invoker.skip}</example-projects.skip>
     <!-- A JUnit tag expression that selects the tests. ./verify sets it. -->
     <test.tags>any() | none()</test.tags>
-    <!-- Agrona needs this one flag; see the README. -->
-    <tidemark.jvm>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED</tidemark.jvm>
     <!-- Most tests end before the optimizing compiler pays off. Those that need it are tagged "c2". -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -Xmn256m -XX:MetaspaceSize=256m</test.jvm>
+    <test.c2.jvm>-XX:+UseParallelGC -Xmn768m -XX:MetaspaceSize=256m</test.c2.jvm>
+    <!-- Options that the tests of one module need. -->
+    <test.module.jvm/>
     <test.forks>1</test.forks>
-    <!-- A module with such tests sets these to "c2" and "test", which runs them in a second JVM. -->
-    <test.c2.tag/>
+    <!-- The executions c2 and flag have JVMs of their own. A module with such tests sets the phase to "test", and
+         names the tag here, so that the first execution leaves them out. -->
+    <test.separate.tags/>
     <test.c2.phase>none</test.c2.phase>
+    <test.flag.phase>none</test.flag.phase>
     <!-- JUnit Jupiter interrupts a test after a thread dump. The watchdog halts the JVM of a test of any engine that
          still runs. The last limit is for a whole JVM. -->
     <test.timeout>5m</test.timeout>
@@ -614,7 +617,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>@{argLine} ${tidemark.jvm} ${test.jvm}</argLine>
+          <argLine>@{argLine} ${test.jvm} ${test.module.jvm}</argLine>
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
@@ -630,7 +633,7 @@
             <id>default-test</id>
             <configuration>
               <groups>${test.tags}</groups>
-              <excludedGroups>${test.c2.tag}</excludedGroups>
+              <excludedGroups>${test.separate.tags}</excludedGroups>
               <forkCount>${test.forks}</forkCount>
             </configuration>
           </execution>
@@ -641,11 +644,25 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <groups>c2 &amp; (${test.tags})</groups>
+              <groups>c2 &amp; !flag &amp; (${test.tags})</groups>
               <reportNameSuffix>c2</reportNameSuffix>
               <!-- Allocation tests come first, before other tests add to the compiler's type profiles. -->
               <runOrder>alphabetical</runOrder>
-              <argLine>@{argLine} ${tidemark.jvm} -XX:+UseParallelGC -Xmn768m -XX:MetaspaceSize=256m</argLine>
+              <argLine>@{argLine} ${test.c2.jvm}</argLine>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Only this execution has the flag that lets Tidemark use Agrona's buffers. -->
+            <id>flag</id>
+            <phase>${test.flag.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>(flag | both-modes) &amp; (${test.tags})</groups>
+              <reportNameSuffix>flag</reportNameSuffix>
+              <runOrder>alphabetical</runOrder>
+              <argLine>@{argLine} ${test.c2.jvm} --add-exports java.base/jdk.internal.misc=ALL-UNNAMED</argLine>
             </configuration>
           </execution>
         </executions>

@@ -15,7 +15,7 @@
     <aeron.version>1.51.0</aeron.version>
     <jraft.version>1.4.1</jraft.version>
     <!-- The smoke test runs benchmarks in its own JVM, and ProcessCpu needs this. -->
-    <tidemark.jvm>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED -XX:-UseDynamicNumberOfCompilerThreads</tidemark.jvm>
+    <test.module.jvm>-XX:-UseDynamicNumberOfCompilerThreads</test.module.jvm>
     <!-- ./verify sets this, because no test needs the merged jar. -->
     <benchmarks-jar.skip>false</benchmarks-jar.skip>
     <!-- Not a library. -->
@@ -204,9 +204,6 @@
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <mainClass>org.openjdk.jmh.Main</mainClass>
-                  <manifestEntries>
-                    <Add-Exports>java.base/jdk.internal.misc</Add-Exports>
-                  </manifestEntries>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
               </transformers>

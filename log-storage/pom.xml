@@ -13,8 +13,9 @@
   <description>A segmented, memory-mapped commit log on one disk, in the batch format of Kafka</description>
   <properties>
     <test.forks>2</test.forks>
-    <test.c2.tag>c2</test.c2.tag>
+    <test.separate.tags>c2 | flag</test.separate.tags>
     <test.c2.phase>test</test.c2.phase>
+    <test.flag.phase>test</test.flag.phase>
     <!-- The second run of the tests, with the rules of Windows: which tests, and every how many crash points. -->
     <windows.tags>windows &amp; !windows-long</windows.tags>
     <windows.crash.steps>11</windows.crash.steps>
@@ -96,7 +97,7 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <groups>(${windows.tags}) &amp; (${windows.selection})</groups>
+              <groups>(${windows.tags}) &amp; !flag &amp; (${windows.selection})</groups>
               <forkCount>${test.forks}</forkCount>
               <reportNameSuffix>windows</reportNameSuffix>
               <systemPropertyVariables>

@@ -13,8 +13,9 @@
   <description>Brokers, replication, the control plane and the clients</description>
   <properties>
     <test.forks>3</test.forks>
-    <test.c2.tag>c2</test.c2.tag>
+    <test.separate.tags>c2 | flag</test.separate.tags>
     <test.c2.phase>test</test.c2.phase>
+    <test.flag.phase>test</test.flag.phase>
     <!-- Test support that other modules need at run time. Compiled as main code, packaged in a jar of its own. -->
     <fixtures>io/tidemark/security/internal/DevelopmentCa*</fixtures>
   </properties>

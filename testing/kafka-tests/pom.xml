@@ -140,7 +140,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <skipITs>${invoker.skip}</skipITs>
-          <argLine>${tidemark.jvm} ${test.jvm}</argLine>
+          <argLine>${test.jvm}</argLine>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <systemPropertyVariables>
             <client.version>${kafka.version}</client.version>

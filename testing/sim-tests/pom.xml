@@ -18,7 +18,7 @@
     <maven.source.skip>true</maven.source.skip>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <test.c2.tag>c2</test.c2.tag>
+    <test.separate.tags>c2</test.separate.tags>
     <test.c2.phase>test</test.c2.phase>
   </properties>
   <dependencies>

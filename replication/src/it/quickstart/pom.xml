@@ -52,8 +52,6 @@
             <configuration>
               <executable>java</executable>
               <arguments>
-                <argument>--add-exports</argument>
-                <argument>java.base/jdk.internal.misc=ALL-UNNAMED</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>Quickstart</argument>

@@ -51,6 +51,7 @@ class AllocationTest {
 
     // Excludes index entries, which need memory while the log grows.
     @Test
+    @Tag("both-modes")
     void shouldAppendWithoutGarbage() {
         for (final TimestampType type : TimestampType.values()) {
             final LogConfig config = LogConfig.builder()
@@ -202,6 +203,7 @@ class AllocationTest {
 
     // Slices, views, checksums, records and headers.
     @Test
+    @Tag("both-modes")
     void shouldScanWithoutGarbage() {
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             append(log, batch());
@@ -218,6 +220,7 @@ class AllocationTest {
     }
 
     @Test
+    @Tag("both-modes")
     void shouldMoveACursorWithoutGarbage() {
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults());
                 LogTail checked = log.tail(0);

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("windows")
+@Tag("both-modes")
 class CompactionTest {
     private final FaultyFileSystem disk = new FaultyFileSystem(CompactedLog.memory(), 1);
     private final CompactedLog table = new CompactedLog();

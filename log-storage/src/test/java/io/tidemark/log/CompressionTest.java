@@ -300,8 +300,6 @@ class CompressionTest {
                 .collect(Collectors.joining(File.pathSeparator));
         final Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--add-exports",
-                        "java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-cp",
                         classPath,
                         WithoutLibraries.class.getName(),

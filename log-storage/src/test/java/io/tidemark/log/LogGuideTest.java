@@ -71,8 +71,6 @@ class LogGuideTest {
         assertEquals(0, compiled);
         final Process process = new ProcessBuilder(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--add-exports",
-                        "java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",
                         directory + ":" + classPath,

@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.MutableDirectBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A log used alone: append, read, roll, truncate, open again. */
+@Tag("both-modes")
 class LogTest {
     private static final LogConfig SMALL = LogConfig.builder()
             .segmentBytes(1024)

@@ -113,6 +113,7 @@ class RealDiskTest {
     // D-12, D-04: after an external truncation, readers, scrubber and appender get an exception that names the log,
     // and the next open detects the corruption or the shorter log.
     @Test
+    @Tag("both-modes")
     void shouldSurviveExternalTruncation() throws IOException, InterruptedException {
         try (ForkedJvm jvm = start("cut", root)) {
             final String text = jvm.awaitSuccess();

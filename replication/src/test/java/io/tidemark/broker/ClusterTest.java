@@ -63,6 +63,7 @@ class ClusterTest {
 
     // R=3, minIsr=2, the leader dies: another leads in a later epoch, and what was acknowledged is there.
     @Test
+    @Tag("both-modes")
     void shouldElectANewLeaderWhenTheLeaderDies() {
         cluster.startAll(3);
         RawClient.Created created = create("orders", 1);

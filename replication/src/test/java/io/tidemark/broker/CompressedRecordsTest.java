@@ -198,8 +198,6 @@ class CompressedRecordsTest {
                 .collect(Collectors.joining(File.pathSeparator));
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--add-exports",
-                        "java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-cp",
                         classPath,
                         WithoutCodecsMain.class.getName(),

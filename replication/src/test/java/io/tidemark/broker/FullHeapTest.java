@@ -101,8 +101,6 @@ class FullHeapTest {
     private Process start(String collector) throws IOException {
         return new ProcessBuilder(
                         tool("java"),
-                        "--add-exports",
-                        "java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Xmx48m",
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+Use" + collector + "GC",

@@ -39,7 +39,6 @@ class HostNamesTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-Xmx512m",
-                        "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Djdk.net.hosts.file=" + Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost"),
                         "-Dsun.net.inetaddr.ttl=0",
                         "-cp",

@@ -43,8 +43,6 @@ class OverloadTest {
     private static Process start(Path directory) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--add-exports",
-                        "java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Xmx64m",
                         "-XX:MaxDirectMemorySize=64m",
                         "-XX:+UseSerialGC",

@@ -7,16 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Await;
+import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
-import java.nio.ByteBuffer;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,8 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UnreadRepliesTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
     private static final int MIB = 1 << 20;
-    private static final UnsafeBuffer HEADER = new UnsafeBuffer(new byte[8]);
-    private static final UnsafeBuffer PAYLOAD = new UnsafeBuffer(new byte[MIB]);
+    private static final DirectBuffer HEADER = Buffers.wrap(new byte[8]);
+    private static final DirectBuffer PAYLOAD = Buffers.wrap(new byte[MIB]);
 
     private final RequestMemory requests = new RequestMemory(64 * MIB);
     private final ReplyMemory budget = new ReplyMemory(MIB);
@@ -179,12 +180,13 @@ class UnreadRepliesTest {
         Connection failing = stalled(false);
         Connection other = stalled(false);
         OutOfMemoryError failure = new OutOfMemoryError("injected");
-        UnsafeBuffer payload = new UnsafeBuffer(new byte[10]) {
-            @Override
-            public void getBytes(int index, ByteBuffer target, int length) {
-                throw failure;
-            }
-        };
+        DirectBuffer payload = (DirectBuffer) Proxy.newProxyInstance(
+                DirectBuffer.class.getClassLoader(), new Class<?>[] {DirectBuffer.class}, (proxy, method, args) -> {
+                    if (method.getName().equals("getBytes")) {
+                        throw failure;
+                    }
+                    return method.invoke(PAYLOAD, args);
+                });
         failing.send(HEADER, 0, 8, payload, 0, 10);
         assertFalse(failing.isOpen());
         until(served.get(0)::isClosed);

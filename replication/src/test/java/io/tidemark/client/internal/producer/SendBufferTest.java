@@ -16,6 +16,7 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.SendCallback;
 import io.tidemark.log.RecordHeaders;
+import io.tidemark.log.memory.Buffers;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -31,9 +32,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,7 +91,7 @@ class SendBufferTest {
     }
 
     private static @Nullable DirectBuffer view(@Nullable ByteBuffer buffer) {
-        return buffer == null ? null : new UnsafeBuffer(buffer, buffer.position(), buffer.remaining());
+        return buffer == null ? null : Buffers.wrap(buffer, buffer.position(), buffer.remaining());
     }
 
     private static Producer withDefaultMethods(Producer real) {
@@ -143,8 +144,8 @@ class SendBufferTest {
             case 5 -> producer.sendBuffer("t", given, keyBuffer, valueBuffer, headers, done);
             case 6 -> producer.sendBuffer("t", view(keyBuffer), view(valueBuffer), headers, done);
             case 7 -> producer.sendBuffer("t", given, view(keyBuffer), view(valueBuffer), headers, done);
-            case 8 -> producer.sendBuffer("t", new UnsafeBuffer(valueBuffer), 3, value.length, done);
-            default -> producer.sendBuffer("t", given, new UnsafeBuffer(valueBuffer), 3, value.length, done);
+            case 8 -> producer.sendBuffer("t", Buffers.wrap(valueBuffer), 3, value.length, done);
+            default -> producer.sendBuffer("t", given, Buffers.wrap(valueBuffer), 3, value.length, done);
         }
         assertEquals(before, keyBuffer + " " + valueBuffer, "positions and limits");
         if (valueBuffer != null && !valueBuffer.isReadOnly()) {
@@ -153,6 +154,7 @@ class SendBufferTest {
     }
 
     @Test
+    @Tag("both-modes")
     void shouldStoreEveryKindOfBufferByEveryOverload() {
         System.out.println("seed=" + SEED);
         Producer real = client.producer();
@@ -175,13 +177,14 @@ class SendBufferTest {
                 .bufferBytes(1024)
                 .linger(Duration.ofMinutes(1))
                 .build());
-        DirectBuffer value = new UnsafeBuffer(new byte[2000]);
-        DirectBuffer unreadable = new UnsafeBuffer(new byte[8]) {
-            @Override
-            public long addressOffset() {
-                throw new UnsupportedOperationException();
-            }
-        };
+        DirectBuffer value = Buffers.wrap(new byte[2000]);
+        DirectBuffer unreadable = (DirectBuffer) Proxy.newProxyInstance(
+                DirectBuffer.class.getClassLoader(), new Class<?>[] {DirectBuffer.class}, (proxy, method, args) -> {
+                    if (method.getName().equals("capacity")) {
+                        return 8;
+                    }
+                    throw new UnsupportedOperationException();
+                });
         // First with no open batch, then with one.
         for (int i = 0; i < 2; i++) {
             assertThrows(IndexOutOfBoundsException.class, () -> producer.sendBuffer("t", value, 1999, 2, count));
@@ -229,6 +232,7 @@ class SendBufferTest {
     }
 
     @Test
+    @Tag("both-modes")
     void shouldAllocateNothingPerRecordOnEitherThread() {
         Producer producer = client.producer(ProducerConfig.builder()
                 .linger(Duration.ofMinutes(1))
@@ -245,7 +249,7 @@ class SendBufferTest {
         long[] ids = {Thread.currentThread().getId(), clientThread.get()};
         ByteBuffer[] buffers = new ByteBuffer[16];
         Arrays.setAll(buffers, kind -> buffer(new byte[kind], kind));
-        DirectBuffer direct = new UnsafeBuffer(new byte[10]);
+        DirectBuffer direct = Buffers.wrap(new byte[10]);
         int records = 300_000;
         double perRecord = 0;
         // The first round loads classes and fills the pool of batches.
