@@ -46,7 +46,7 @@ import org.openjdk.jmh.infra.Blackhole;
  */
 @Fork(
         value = 1,
-        jvmArgsAppend = {"--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "-Xmx128m", ProcessCpu.JVM_FLAG})
+        jvmArgsAppend = {"-Xmx128m", ProcessCpu.JVM_FLAG})
 @Warmup(iterations = 5, time = 2)
 @Measurement(iterations = 5, time = 2)
 @State(Scope.Thread)

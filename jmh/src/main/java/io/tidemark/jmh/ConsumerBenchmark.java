@@ -25,7 +25,7 @@ import org.openjdk.jmh.infra.Blackhole;
  * Records per second that one consumer reads from one partition, with a plain assignment and as a group member that
  * commits every 100 ms. The two take turns in one JVM, because the variation between JVMs exceeds their difference.
  */
-@Fork(value = 3, jvmArgsAppend = "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED")
+@Fork(3)
 @Warmup(iterations = 5, time = 1)
 @Measurement(iterations = 5, time = 1)
 @State(Scope.Thread)

@@ -35,7 +35,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
 @Fork(
         value = 1,
-        jvmArgsAppend = {"--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "-Xmx128m"})
+        jvmArgsAppend = {"-Xmx128m"})
 @Warmup(iterations = 1)
 @Measurement(iterations = 3)
 @State(Scope.Thread)

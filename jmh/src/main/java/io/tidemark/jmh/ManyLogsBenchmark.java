@@ -37,7 +37,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 1)
 @Fork(
         value = 1,
-        jvmArgsAppend = {"-Xmx128m", "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", ProcessCpu.JVM_FLAG})
+        jvmArgsAppend = {"-Xmx128m", ProcessCpu.JVM_FLAG})
 @SuppressWarnings("NullAway.Init")
 public class ManyLogsBenchmark {
     private static final int KEYS = 50_000;

@@ -39,7 +39,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 1, time = 10)
 @Fork(
         value = 1,
-        jvmArgsAppend = {"--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", ProcessCpu.JVM_FLAG})
+        jvmArgsAppend = {ProcessCpu.JVM_FLAG})
 @SuppressWarnings("NullAway.Init")
 public class ManyPartitionsBenchmark {
     private static final int TOPIC_PARTITIONS = 250;

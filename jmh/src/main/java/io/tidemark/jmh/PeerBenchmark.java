@@ -3,13 +3,12 @@ package io.tidemark.jmh;
 import org.openjdk.jmh.annotations.Fork;
 
 /**
- * Fork settings for the comparisons with Kafka and Chronicle. Agrona needs the first flag, and Chronicle needs all of
- * them on Java 17. The property disables Chronicle's usage reporting.
+ * Fork settings for the comparisons with Kafka and Chronicle. Chronicle needs these flags on Java 17. The property
+ * disables its usage reporting.
  */
 @Fork(
         value = 3,
         jvmArgsAppend = {
-            "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
             "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
             "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
             "--add-exports=jdk.unsupported/sun.misc=ALL-UNNAMED",

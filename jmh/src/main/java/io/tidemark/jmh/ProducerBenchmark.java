@@ -24,7 +24,7 @@ import org.openjdk.jmh.annotations.Warmup;
  * Base of the benchmarks that send to one partition with acks ALL. Each iteration writes to a new topic and deletes it
  * afterwards, which bounds disk use.
  */
-@Fork(value = 3, jvmArgsAppend = "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED")
+@Fork(3)
 @Warmup(iterations = 5, time = 1)
 @Measurement(iterations = 5, time = 1)
 @State(Scope.Thread)

@@ -12,30 +12,37 @@ import java.util.concurrent.TimeUnit;
 public final class Jvm {
     public static final String CLASS_PATH = System.getProperty("java.class.path");
 
+    /** Whether this JVM has the flag with which Tidemark uses Agrona's buffers. */
+    public static final boolean HAS_FLAG =
+            Object.class.getModule().isExported("jdk.internal.misc", Jvm.class.getModule());
+
     private Jvm() {}
 
     /** Returns a command that keeps its temporary files in {@code directory}. */
-    public static ProcessBuilder command(String classPath, Path directory, Class<?> main, List<String> arguments) {
+    public static ProcessBuilder command(
+            String classPath, boolean hasFlag, Path directory, Class<?> main, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xms1g",
                 "-Xmx1g",
                 "-XX:+UseG1GC",
                 "-XX:MaxGCPauseMillis=20",
-                "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
                 "--add-opens=java.base/java.util.zip=ALL-UNNAMED",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
                 "-Djava.io.tmpdir=" + directory,
                 "-cp",
-                classPath,
-                main.getName()));
+                classPath));
+        if (hasFlag) {
+            command.add("--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED");
+        }
+        command.add(main.getName());
         command.addAll(arguments);
         return new ProcessBuilder(command);
     }
 
     /** Starts a node, which must call {@link #haltWithParent}. */
     static void startNode(Path directory, Class<?> main, String... arguments) throws IOException {
-        command(CLASS_PATH, directory, main, List.of(arguments))
+        command(CLASS_PATH, HAS_FLAG, directory, main, List.of(arguments))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

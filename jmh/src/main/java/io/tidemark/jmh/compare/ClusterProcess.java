@@ -40,7 +40,9 @@ final class ClusterProcess implements AutoCloseable {
                     + classPath;
         }
         log = target.resolve("compare/" + type.name().toLowerCase(Locale.ROOT) + "-" + main.getSimpleName() + ".log");
-        process = Jvm.command(classPath, directory, main, List.of(type.name()))
+        // Aeron does not start without the flag.
+        process = Jvm.command(
+                        classPath, Jvm.HAS_FLAG || type == ClusterType.AERON, directory, main, List.of(type.name()))
                 .redirectError(log.toFile())
                 .start();
     }

@@ -16,6 +16,7 @@ public final class Compare {
     private static final String USAGE = """
         Usage: jmh/compare [--quick] [--rows PREFIX,...] [--json FILE] [--page]
                jmh/compare --page FILE...
+               jmh/compare --no-flag ...  runs Tidemark without --add-exports; must be the first option
           --quick  take one sample of each figure instead of three
           --rows   run only the rows whose names start with one of the prefixes
           --list   print the rows without running them
