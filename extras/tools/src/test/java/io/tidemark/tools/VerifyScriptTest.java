@@ -58,6 +58,7 @@ class VerifyScriptTest {
         }
         program("id", "echo 1000");
         program("javac", "echo javac 17.0.1");
+        program("java", "");
         program("mvn", """
                 echo "$@" >>calls
                 mkdir -p core/target/surefire-reports
@@ -145,6 +146,15 @@ class VerifyScriptTest {
         run("./verify").assertHas(0, "tests of SampleTest: kcat is missing; Debian: get it\n", "1 skipped");
         run("./verify", "--long").assertHas(1, "chromium is missing; install it");
         run(".ci/run").assertHas(1, "chromium is missing; install it");
+    }
+
+    @Test
+    void shouldNotStartMavenIfAMutantDoesNotMatch() throws Exception {
+        program("java", "echo mutant=stale >&2; exit 1");
+
+        run("./verify").assertHas(2, "mutant=stale", "mutants.txt");
+
+        assertFalse(Files.exists(root.resolve("calls")));
     }
 
     @Test
