@@ -38,10 +38,6 @@ import org.agrona.concurrent.EpochClock;
  * and, for acks ALL, the stored ISR meets min ISR. Acks LEADER is also rejected during a handover.
  */
 final class AppendStage {
-    static final int ACKS_NONE = 0;
-    static final int ACKS_LEADER = 1;
-    static final int ACKS_ALL = -1;
-
     private static final int ANY_EPOCH = -1;
 
     /** The logs that this thread owns. */
@@ -218,10 +214,10 @@ final class AppendStage {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (partition.appendRole != PartitionRole.LEADER) {
             event.fail(ErrorCode.NOT_LEADER, null);
-        } else if (event.acks != ACKS_ALL && partition.handle.settings().isReplaced(state.leaderEpoch())) {
+        } else if (event.acks != AcksCode.ALL && partition.handle.settings().isReplaced(state.leaderEpoch())) {
             // The request overtook the role change. With acks ALL, that change fails it unless it has committed.
             event.fail(ErrorCode.NOT_LEADER, null);
-        } else if (event.acks == ACKS_LEADER && partition.leader != null && partition.leader.isHandingOver()) {
+        } else if (event.acks == AcksCode.LEADER && partition.leader != null && partition.leader.isHandingOver()) {
             event.fail(ErrorCode.NOT_LEADER, "the leader is handing the partition over; nothing was appended");
         } else if (event.leaderEpoch != ANY_EPOCH
                 && !KafkaAppend.isMarker(event.leaderEpoch)
@@ -229,7 +225,7 @@ final class AppendStage {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (!lease.allows(event.acks, state)) {
             event.fail(ErrorCode.COORDINATION_LOST, null);
-        } else if (event.acks == ACKS_ALL && !state.hasMinIsr()) {
+        } else if (event.acks == AcksCode.ALL && !state.hasMinIsr()) {
             event.fail(
                     ErrorCode.NOT_ENOUGH_REPLICAS,
                     "too few replicas in sync: partition=" + partition.id + ", isr=" + state.isr() + ", minIsr="

@@ -139,7 +139,7 @@ final class BarrierService {
                     ErrorCode.NOT_ENOUGH_REPLICAS,
                     "too few replicas are in sync: isrSize=" + state.isr().size() + ", minIsr="
                             + state.effectiveMinIsr() + "; start the missing brokers");
-        } else if (!lease.allows(AppendStage.ACKS_ALL, state)) {
+        } else if (!lease.allows(AcksCode.ALL, state)) {
             finishOldest(entry, ErrorCode.COORDINATION_LOST, "");
         } else if (missing == null && leader.highWatermark() >= request.endOffset) {
             finishOldest(entry, ErrorCode.NONE, "");

@@ -159,11 +159,11 @@ final class CompletionStage {
         }
         event.replied = true;
         LanePartition partition = event.partition;
-        if (event.acks == AppendStage.ACKS_NONE || partition == null) {
+        if (event.acks == AcksCode.NONE || partition == null) {
             return;
         }
-        if (event.acks == AppendStage.ACKS_LEADER || isAcknowledged(event, partition)) {
-            if (event.acks == AppendStage.ACKS_ALL) {
+        if (event.acks == AcksCode.LEADER || isAcknowledged(event, partition)) {
+            if (event.acks == AcksCode.ALL) {
                 recordCommit(event.baseOffset, event.receivedNs);
             }
             acknowledge(source, event.correlationId, event.baseOffset, event.nextOffset, event.appendTimeMs);
@@ -188,7 +188,7 @@ final class CompletionStage {
     /** A partition without a state was fenced and has no pending requests. */
     private boolean isAllowed(LanePartition partition) {
         PartitionState state = partition.state;
-        return state == null || lease.allows(AppendStage.ACKS_ALL, state);
+        return state == null || lease.allows(AcksCode.ALL, state);
     }
 
     private void complete(LanePartition partition) {

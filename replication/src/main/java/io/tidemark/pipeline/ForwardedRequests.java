@@ -63,8 +63,8 @@ final class ForwardedRequests {
     static final class Quota {
         private int free;
 
-        Quota(int lanes) {
-            free = ConductorProxy.FORWARDED_MAX / 2 / lanes;
+        Quota(int forwardedMax, int lanes) {
+            free = forwardedMax / 2 / lanes;
         }
     }
 }

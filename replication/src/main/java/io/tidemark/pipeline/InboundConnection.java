@@ -24,13 +24,42 @@ import org.slf4j.LoggerFactory;
  * connection is writable and they have fallen to half the limit. It also pauses while a producer is too far ahead of
  * a follower.
  */
-final class InboundConnection implements ConnectionHandler, LaneService.Client, Pausable {
-    private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
+final class InboundConnection implements ConnectionHandler, ServiceClient, Pausable {
+    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.pipeline.InboundConnection");
 
     /** The estimate for a parked read or a produce request that waits for replication. */
     private static final int PENDING_BYTES = 128;
 
-    private final Lane lane;
+    /** The lane that serves the connection. */
+    interface Owner {
+        void onAccepted(InboundConnection connection);
+
+        /** The frame is valid only during the call. */
+        void onFrame(InboundConnection connection, Frame frame);
+
+        /** Called when the connection has delivered all the frames that it had ready. */
+        void onBatchEnd();
+
+        void onWritable(InboundConnection connection);
+
+        /** Schedules a call of {@link InboundConnection#flush} at the end of the batch. */
+        void flushLater(InboundConnection connection);
+
+        void onClosed(InboundConnection connection);
+    }
+
+    /** Checks the requests of a client that is subject to the authorizer, and replies to those that it denies. */
+    interface Authorization {
+        Caller caller();
+
+        /** Returns false if the request was denied and has its reply. */
+        boolean admit(Frame frame);
+
+        /** Checks a read again before it is served. Returns false if it was denied and has its reply. */
+        boolean admitConsume(long correlationId, String topic);
+    }
+
+    private final Owner lane;
     private final Connection connection;
     private final ReplyMemory.Account memory;
     private final ForwardedRequests forwarded;
@@ -41,7 +70,7 @@ final class InboundConnection implements ConnectionHandler, LaneService.Client, 
     private int broker = -1;
     private long incarnation = -1;
     private @Nullable FetchSession session;
-    private @Nullable RequestAuthorization authorization;
+    private @Nullable Authorization authorization;
     private int peerVersion;
     private int pending;
     private int pauses;
@@ -49,16 +78,12 @@ final class InboundConnection implements ConnectionHandler, LaneService.Client, 
     private boolean flushQueued;
     private boolean closed;
 
-    InboundConnection(Lane lane, Connection connection, int pendingMax, ForwardedRequests.Quota quota) {
+    InboundConnection(Owner lane, Connection connection, int pendingMax, ForwardedRequests.Quota quota) {
         this.lane = lane;
         this.connection = connection;
         this.memory = connection.memory();
         this.forwarded = new ForwardedRequests(this, memory, quota);
         this.pendingMax = pendingMax;
-    }
-
-    Lane lane() {
-        return lane;
     }
 
     ForwardedRequests forwarded() {
@@ -128,7 +153,7 @@ final class InboundConnection implements ConnectionHandler, LaneService.Client, 
         peerVersion = version;
     }
 
-    void restrict(RequestAuthorization checks) {
+    void restrict(Authorization checks) {
         authorization = checks;
     }
 
@@ -302,7 +327,7 @@ final class InboundConnection implements ConnectionHandler, LaneService.Client, 
     public void onClosed(Connection from, @Nullable Throwable cause) {
         closed = true;
         forwarded.onClosed();
-        lane.onInboundClosed(this);
+        lane.onClosed(this);
         if (cause != null && connection.isInProcess()) {
             LOG.warn("Closed an in-process connection after a failed allocation: peer={}", from.remoteAddress(), cause);
         }

@@ -21,6 +21,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +40,8 @@ import org.slf4j.LoggerFactory;
  * restarts the lane ({@link LaneRestart}). A coordinator contains its own exceptions. Any other exception is a bug and
  * fences the lane permanently: pending and later requests fail with INTERNAL, and the conductor is notified.
  */
-final class Lane {
-    private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
+final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatus, OffsetLookup.Requests {
+    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
     /** Bounds the loop in {@link #onBatchEnd}, where each round fences at least one log. */
     private static final int FAULT_ROUNDS_MAX = 100_000;
 
@@ -56,8 +57,8 @@ final class Lane {
     }
 
     final LoadScheduler loads;
-    final Rejections rejections;
     final LaneFaults faults;
+    final BarrierService barriers;
 
     private final LaneContext context;
     private final LaneRing ring;
@@ -75,9 +76,9 @@ final class Lane {
     private final AppendStage append;
     private final ProgressStage progress;
     private final CompletionStage completion;
+    private final Rejections rejections;
     private final FetchService fetches;
     private final ConsumeService consumes;
-    final BarrierService barriers;
     private final FollowerFetcher fetcher;
     private final LaneService service;
     private final ProducerTimers producerTimers;
@@ -102,7 +103,8 @@ final class Lane {
         restart = new LaneRestart(faults, context.conductor());
         fence = new LaneFence(context, () -> failEverything(ErrorCode.INTERNAL));
         requestFailures = new RequestFailures(config.brokerId());
-        forwarded = new ForwardedRequests.Quota(context.handoff().lanes());
+        forwarded = new ForwardedRequests.Quota(
+                ConductorProxy.FORWARDED_MAX, context.handoff().lanes());
         localClients = new LocalAcceptor<>(this::accept, transport.unwrap().replyMemory());
         loads = new LoadScheduler(loaders, ring.waker()::signalAllWhenBlocking, this::nowNs, LOG::warn);
         fetches = new FetchService(served, faults, loads, context.counters().fetchReplies(), context.throttle());
@@ -111,7 +113,12 @@ final class Lane {
                 served, fetches, context.lease(), config.limits().parkedConsumesMax());
         fetcher = new FollowerFetcher(config.fetch(), transport, new ReplicaEvents(this, context, ring, socketRing));
         append = new AppendStage(partitions, served, context, faults, fullLogs);
-        progress = new ProgressStage(partitions, fetches, consumes, fetcher, context, new SyncRequests(sync));
+        progress = new ProgressStage(
+                partitions,
+                new FetchPaths(fetches, consumes, fetcher),
+                context,
+                new SyncRequests(sync),
+                new OffsetLookup(loads, this));
         completion = new CompletionStage(connections, context);
         rejections = new Rejections(completion, consumes);
         service = context.service().create(context, transport, this::nowNs);
@@ -284,7 +291,8 @@ final class Lane {
                 Math.min(stagesNs, fetcher.deadlineNs()), Math.min(fullLogs.deadlineNs(), producerTimers.deadlineNs()));
     }
 
-    long nowNs() {
+    @Override
+    public long nowNs() {
         if (timeIsStale) {
             timeIsStale = false;
             nowNs = context.clock().nanoTime();
@@ -312,7 +320,7 @@ final class Lane {
         event.type = EventType.PRODUCE;
         event.partition = partition;
         event.leaderEpoch = partition.leaderEpoch();
-        event.acks = AppendStage.ACKS_ALL;
+        event.acks = AcksCode.ALL;
         event.buffer = batch;
         event.index = 0;
         event.length = length;
@@ -322,11 +330,17 @@ final class Lane {
         return failure;
     }
 
-    /** Passes a request through the stages again after its search. Called between events. */
-    void resume(TimeLookup lookup) {
-        ReplicationEvent event = lookup.toRequest(socketRing.nextSlot());
+    @Override
+    public void resume(Consumer<ReplicationEvent> request) {
+        ReplicationEvent event = socketRing.nextSlot();
+        request.accept(event);
         runSocketEvent();
         event.clear();
+    }
+
+    @Override
+    public void reject(ReplicationEvent request) {
+        rejections.reject(request);
     }
 
     private void stage(Stage stage, ReplicationEvent event) {
@@ -409,7 +423,8 @@ final class Lane {
         }
     }
 
-    void onBatchEnd() {
+    @Override
+    public void onBatchEnd() {
         try {
             if (restart.isResetDue() && fenceCause == null) {
                 reset();
@@ -472,35 +487,37 @@ final class Lane {
         toFlush.clear();
     }
 
-    /** Schedules a flush at the end of the batch. */
-    void flushLater(InboundConnection connection) {
+    @Override
+    public void flushLater(InboundConnection connection) {
         toFlush.add(connection);
     }
 
     /** Completes the reads that have waited for this socket. */
-    void onWritable(InboundConnection connection) {
+    @Override
+    public void onWritable(InboundConnection connection) {
         if (consumes.onWritable(connection)) {
             onBatchEnd();
         }
     }
 
-    boolean hasRoomForPending() {
+    @Override
+    public boolean hasRoomForPending() {
         return completion.hasRoom();
     }
 
-    /** Returns why the lane failed, or null if it has not. */
-    @Nullable
-    Throwable fenceCause() {
+    @Override
+    public @Nullable Throwable fenceCause() {
         return fenceCause;
     }
 
-    void onAccepted(InboundConnection connection) {
+    @Override
+    public void onAccepted(InboundConnection connection) {
         connections.put(connection.connection().id(), connection);
         context.counters().metrics().connections(connections.size());
     }
 
-    /** The frame is valid only during the call. */
-    void onFrame(InboundConnection connection, Frame frame) {
+    @Override
+    public void onFrame(InboundConnection connection, Frame frame) {
         if (connection.isClosed()) {
             return;
         }
@@ -530,7 +547,8 @@ final class Lane {
         }
     }
 
-    void onInboundClosed(InboundConnection connection) {
+    @Override
+    public void onClosed(InboundConnection connection) {
         connections.remove(connection.connection().id());
         context.counters().metrics().connections(connections.size());
         if (connection.hasPendingRequests() && !restart.isResetDue()) {

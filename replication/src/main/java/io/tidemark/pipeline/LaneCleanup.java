@@ -5,7 +5,7 @@ import org.slf4j.LoggerFactory;
 
 /** Stops the parts of a lane. State may be inconsistent after a failure, so a failing step does not prevent others. */
 final class LaneCleanup {
-    private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
+    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
 
     private LaneCleanup() {}
 

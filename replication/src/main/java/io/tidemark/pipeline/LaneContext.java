@@ -26,4 +26,7 @@ public record LaneContext(
         ReplicationThrottle throttle,
         EpochClock wallClock,
         LaneService.Factory service,
-        BrokerSecurity security) {}
+        BrokerSecurity security) {
+    /** The name under which the parts of a lane log its events. Users' logging configurations refer to it. */
+    static final String LOGGER_NAME = "io.tidemark.pipeline.Lane";
+}

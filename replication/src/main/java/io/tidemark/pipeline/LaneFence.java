@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 
 /** Reports a lane's permanent failure and releases its waiters, however long memory is short. Owned by the lane. */
 final class LaneFence {
-    private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
+    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
 
     private final LaneContext context;
     private final BooleanSupplier failRequests;

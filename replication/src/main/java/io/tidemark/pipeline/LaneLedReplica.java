@@ -59,7 +59,7 @@ record LaneLedReplica(
 
     @Override
     public boolean mayAcknowledge() {
-        return lease.allows(AppendStage.ACKS_ALL, leader.state());
+        return lease.allows(AcksCode.ALL, leader.state());
     }
 
     @Override

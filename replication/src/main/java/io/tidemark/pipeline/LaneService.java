@@ -1,15 +1,11 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.fetch.Requester;
 import io.tidemark.log.TransactionMarker;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.TransactionTable;
-import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
 import java.util.function.LongSupplier;
-import org.agrona.DirectBuffer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A feature that keeps its state in replicated partitions and runs on the lane that leads them. The lane calls it on
@@ -22,25 +18,7 @@ public interface LaneService {
         LaneService create(LaneContext context, Transport transport, LongSupplier nowNs);
     }
 
-    /** The connection that a request came from. */
-    interface Client extends Requester {
-        /** Returns null if the peer is not subject to an authorizer. */
-        @Nullable
-        Caller caller();
-
-        /** Returns whether requests read before the pause have reached twice the limit of pending requests. */
-        boolean isOverfull();
-
-        /** Counts a waiting request that holds these further bytes until {@link #onUnparked(long)}. */
-        void onParked(long bytes);
-
-        void onUnparked(long bytes);
-
-        /** Queues a frame without payload, to be flushed at the end of the batch. */
-        void send(DirectBuffer header, int index, int length);
-    }
-
-    /** Returns the type of its requests. If an authorizer is set, {@link RequestAuthorization} needs a rule for it. */
+    /** Returns the type of its requests. If an authorizer is set, {@code RequestAuthorization} needs a rule for it. */
     int templateId();
 
     /**
@@ -48,7 +26,7 @@ public interface LaneService {
      *
      * @return false if the lane must forward the request to the conductor
      */
-    boolean onRequest(Client source, Frame frame);
+    boolean onRequest(ServiceClient source, Frame frame);
 
     /** Called for every partition that the lane starts to lead, once per leader epoch. */
     void onLeading(LedReplica replica);

@@ -18,7 +18,7 @@ public record LeaseRule(LongPredicate isValid, boolean continuesAcksAll) {
 
     boolean allows(int acks, PartitionState state) {
         return isValid.test(state.leader().incarnation())
-                || (continuesAcksAll && acks == AppendStage.ACKS_ALL && hasEnoughFollowers(state));
+                || (continuesAcksAll && acks == AcksCode.ALL && hasEnoughFollowers(state));
     }
 
     private static boolean hasEnoughFollowers(PartitionState state) {

@@ -6,6 +6,7 @@ import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Schema;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Finds an offset by time or by leader epoch, or the replica lag. Owned by the progress stage. */
@@ -13,6 +14,23 @@ final class OffsetLookup {
     /** The result; each part is -1 if there is none. */
     record Found(long offset, long timestamp, int epoch) {
         static final Found NONE = new Found(-1, -1, -1);
+    }
+
+    /** Takes back a request that was parked for a search. Called between events. */
+    interface Requests {
+        /** Lets {@code request} fill an empty event, and passes that through the stages. */
+        void resume(Consumer<ReplicationEvent> request);
+
+        /** Replies with the error of a request that will not pass the stages again. */
+        void reject(ReplicationEvent request);
+    }
+
+    private final LoadScheduler loads;
+    private final Requests requests;
+
+    OffsetLookup(LoadScheduler loads, Requests requests) {
+        this.loads = loads;
+        this.requests = requests;
     }
 
     /** Sets the event's result or error, or parks its request. */
@@ -36,13 +54,13 @@ final class OffsetLookup {
         if (event.lookup != null && event.lookup.isCurrent()) {
             event.lookup.complete(event);
         } else if (source != null) {
-            LoadScheduler loads = source.lane().loads;
+
             String rejection = loads.rejectLoad(source);
             if (rejection != null) {
                 event.fail(ErrorCode.BACK_PRESSURE, rejection);
                 return;
             }
-            TimeLookup lookup = new TimeLookup(source, partition, event);
+            TimeLookup lookup = new TimeLookup(requests, source, partition, event);
             lookup.park();
             event.replied = true;
             loads.submit(LoadScheduler.Kind.CLIENT, source.connection(), lookup, lookup);

@@ -27,7 +27,7 @@ final class ProgressStage {
     private static final int TICKS_PER_LAG = 4;
     private static final int ANY_EPOCH = -1;
 
-    private final OffsetLookup offsetLookup = new OffsetLookup();
+    private final OffsetLookup offsetLookup;
     private final PartitionMap<LanePartition> partitions;
     private final FetchService fetches;
     private final ConsumeService consumes;
@@ -48,15 +48,15 @@ final class ProgressStage {
 
     ProgressStage(
             PartitionMap<LanePartition> partitions,
-            FetchService fetches,
-            ConsumeService consumes,
-            FollowerFetcher fetcher,
+            FetchPaths paths,
             LaneContext context,
-            SyncRequests syncs) {
+            SyncRequests syncs,
+            OffsetLookup offsetLookup) {
         this.partitions = partitions;
-        this.fetches = fetches;
-        this.consumes = consumes;
-        this.fetcher = fetcher;
+        this.fetches = paths.fetches();
+        this.consumes = paths.consumes();
+        this.fetcher = paths.fetcher();
+        this.offsetLookup = offsetLookup;
         this.context = context;
         this.syncs = syncs;
         this.unreplicated = new UnreplicatedRecords(context.config().brokerId());
@@ -163,7 +163,7 @@ final class ProgressStage {
         if (leader != null) {
             leader.onLogEnd(event.nextOffset, partition.log.logStartOffset(), nowNs);
             fetches.onAppended(partition.served);
-            if (event.acks != AppendStage.ACKS_ALL && event.source != null) {
+            if (event.acks != AcksCode.ALL && event.source != null) {
                 leader.onAcceptedEarly(event.nextOffset);
                 if (fetches.applyBackPressure(partition.served, event.length, event.source, nowNs)) {
                     LaneCounters.add(context.counters().producerPauses(), 1);

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Checks the requests of one client that is subject to the authorizer, and replies to those that it denies. It runs
  * before a request is queued or forwarded, and a request type without a rule closes the connection. Owned by the lane.
  */
-final class RequestAuthorization {
+final class RequestAuthorization implements InboundConnection.Authorization {
     private static final short DENIED = ErrorCode.AUTHORIZATION_FAILED.code();
 
     private final InboundConnection source;
@@ -55,12 +55,13 @@ final class RequestAuthorization {
         this.writer = writer;
     }
 
-    Caller caller() {
+    @Override
+    public Caller caller() {
         return caller;
     }
 
-    /** Returns false if the request was denied and has its reply. */
-    boolean admit(Frame frame) {
+    @Override
+    public boolean admit(Frame frame) {
         DirectBuffer buffer = frame.buffer();
         int index = frame.headerIndex();
         int length = frame.headerLength();
@@ -134,7 +135,8 @@ final class RequestAuthorization {
         return denial == null;
     }
 
-    boolean admitConsume(long correlationId, @Nullable String topic) {
+    @Override
+    public boolean admitConsume(long correlationId, @Nullable String topic) {
         String denial = checkTopic(Right.READ, topic);
         if (denial != null) {
             writer.consumeReply()

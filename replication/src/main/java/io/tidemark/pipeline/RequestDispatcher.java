@@ -57,7 +57,20 @@ final class RequestDispatcher {
     private static final int MARKER_WAIT_MS = 5_000;
     private static final int WRITER_BYTES_KEPT_MAX = 256 * 1024;
 
-    private final Lane lane;
+    /** What the dispatcher asks its lane before it accepts a request. */
+    interface LaneStatus {
+        /** Returns the time of the current duty cycle. */
+        long nowNs();
+
+        /** Returns whether another request with acks ALL may wait for its commit. */
+        boolean hasRoomForPending();
+
+        /** Returns why the lane failed, or null if it has not. */
+        @Nullable
+        Throwable fenceCause();
+    }
+
+    private final LaneStatus lane;
     private final LaneContext context;
     private final PartitionMap<LanePartition> partitions;
     private final FetchService fetches;
@@ -72,7 +85,7 @@ final class RequestDispatcher {
     private String clusterId = "";
 
     RequestDispatcher(
-            Lane lane,
+            LaneStatus lane,
             LaneContext context,
             PartitionMap<LanePartition> partitions,
             FetchService fetches,
@@ -318,7 +331,7 @@ final class RequestDispatcher {
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = request.leaderEpoch();
-        event.acks = AppendStage.ACKS_ALL;
+        event.acks = AcksCode.ALL;
         event.isConditional = true;
         event.expectedOffset = request.expectedOffset();
         event.requiredEpoch = request.requiredEpoch();
@@ -336,7 +349,7 @@ final class RequestDispatcher {
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = -1;
-        event.acks = AppendStage.ACKS_ALL;
+        event.acks = AcksCode.ALL;
         event.marker = new TransactionMarker(
                 request.producerId(),
                 request.producerEpoch(),
@@ -371,14 +384,14 @@ final class RequestDispatcher {
         event.buffer = frame.buffer();
         event.index = frame.payloadIndex();
         event.length = frame.payloadLength();
-        if (event.acks < AppendStage.ACKS_ALL || event.acks > AppendStage.ACKS_LEADER) {
+        if (event.acks < AcksCode.ALL || event.acks > AcksCode.LEADER) {
             event.fail(ErrorCode.INVALID_REQUEST, "acks must be -1, 0 or 1: acks=" + event.acks);
         } else if (topicIdHigh == GroupsTopic.ID_HIGH) {
             event.fail(ErrorCode.INVALID_REQUEST, "clients cannot write to the internal topic of consumer groups");
-        } else if (source.isOverfull() || (event.acks == AppendStage.ACKS_ALL && !lane.hasRoomForPending())) {
+        } else if (source.isOverfull() || (event.acks == AcksCode.ALL && !lane.hasRoomForPending())) {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
-        } else if (event.acks == AppendStage.ACKS_ALL) {
+        } else if (event.acks == AcksCode.ALL) {
             String rejection = source.rejectWait();
             if (rejection != null) {
                 LaneCounters.add(context.counters().backPressure(), 1);

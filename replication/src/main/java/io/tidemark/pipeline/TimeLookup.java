@@ -20,6 +20,7 @@ final class TimeLookup extends Load {
     /** The estimate for a lookup, on top of that for any load. */
     private static final int BYTES = 64;
 
+    private final OffsetLookup.Requests requests;
     private final InboundConnection source;
     private final LanePartition partition;
     private final long correlationId;
@@ -29,7 +30,12 @@ final class TimeLookup extends Load {
     private final long highWatermark;
     private Found found = Found.NONE;
 
-    TimeLookup(InboundConnection source, LanePartition partition, ReplicationEvent request) {
+    TimeLookup(
+            OffsetLookup.Requests requests,
+            InboundConnection source,
+            LanePartition partition,
+            ReplicationEvent request) {
+        this.requests = requests;
         this.source = source;
         this.partition = partition;
         correlationId = request.correlationId;
@@ -69,14 +75,14 @@ final class TimeLookup extends Load {
     @Override
     protected void onDone() {
         source.onUnparked(BYTES);
-        source.lane().resume(this);
+        requests.resume(this::toRequest);
     }
 
     @Override
     protected void onAborted(ErrorCode code) {
         ReplicationEvent request = toRequest(new ReplicationEvent());
         request.fail(code, null);
-        source.lane().rejections.reject(request);
+        requests.reject(request);
         source.onUnparked(BYTES);
     }
 

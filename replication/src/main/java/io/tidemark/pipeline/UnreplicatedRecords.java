@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * commit. Collects the partitions of one batch of events into one line. Owned by the progress stage.
  */
 final class UnreplicatedRecords {
-    private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
+    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
     private static final int NAMED_MAX = 20;
 
     private final int brokerId;

@@ -1,6 +1,6 @@
 package io.tidemark.service;
 
-import io.tidemark.pipeline.LaneService;
+import io.tidemark.pipeline.ServiceClient;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
@@ -20,13 +20,13 @@ final class GroupExchange {
     private static final int SHARED_WRITER_BYTES_MAX = 256 * 1024;
 
     GroupRequest request;
-    private final LaneService.Client source;
+    private final ServiceClient source;
     private final long correlationId;
     private final int requestBytes;
     private final MessageWriter writer;
     private boolean replied;
 
-    GroupExchange(GroupRequest request, LaneService.Client source, GroupRequestDecoder message, MessageWriter writer) {
+    GroupExchange(GroupRequest request, ServiceClient source, GroupRequestDecoder message, MessageWriter writer) {
         this.request = request;
         this.source = source;
         this.correlationId = message.correlationId();

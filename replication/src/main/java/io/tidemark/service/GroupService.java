@@ -1,6 +1,5 @@
 package io.tidemark.service;
 
-import io.tidemark.client.Client;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
@@ -11,6 +10,7 @@ import io.tidemark.partition.TransactionTable;
 import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LaneService;
 import io.tidemark.pipeline.LedReplica;
+import io.tidemark.pipeline.ServiceClient;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.local.LocalLane;
@@ -108,7 +108,7 @@ public final class GroupService implements LaneService {
 
     /** Returns false if the request must go to this broker's controller, which creates the groups topic. */
     @Override
-    public boolean onRequest(Client source, Frame frame) {
+    public boolean onRequest(ServiceClient source, Frame frame) {
         GroupRequestDecoder message = reader.groupRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         GroupRequest request = GroupCodec.decode(message);
         Caller caller = source.caller();

@@ -43,7 +43,7 @@ class LaneDistanceTest {
             cluster.advanceMs(3000);
             cluster.node(2).transport().frozen = true;
             for (int i = 0; i < RECORDS; i++) {
-                client.produce(pid, 0, AppendStage.ACKS_ALL, "v".repeat(500));
+                client.produce(pid, 0, AcksCode.ALL, "v".repeat(500));
             }
             cluster.run();
             assertEquals(0, cluster.node(1).gauge(pid).highWatermark());

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Fetch sessions: the content of a round trip, fairness, and requests that replace parked ones. */
 @Tag("slow")
 class LaneFetchTest {
-    private static final int ALL = AppendStage.ACKS_ALL;
+    private static final int ALL = AcksCode.ALL;
     private static final int PARTITIONS = 20;
 
     @TempDir

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers on one thread, and a client of the first. */
 abstract class LaneFixture {
-    static final int ALL = AppendStage.ACKS_ALL;
-    static final int LEADER = AppendStage.ACKS_LEADER;
-    static final int NONE = AppendStage.ACKS_NONE;
+    static final int ALL = AcksCode.ALL;
+    static final int LEADER = AcksCode.LEADER;
+    static final int NONE = AcksCode.NONE;
 
     @TempDir
     Path directory;

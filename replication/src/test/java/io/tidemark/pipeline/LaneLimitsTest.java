@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Limits, at them and one past them. */
 class LaneLimitsTest {
-    private static final int ALL = AppendStage.ACKS_ALL;
+    private static final int ALL = AcksCode.ALL;
     private static final int PENDING_PER_CONNECTION = 8;
     private static final int PENDING = 20;
     private static final int PARKED = 6;

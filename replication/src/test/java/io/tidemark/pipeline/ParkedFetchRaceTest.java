@@ -372,7 +372,7 @@ class ParkedFetchRaceTest {
     }
 
     private static void append(Visitor writer, int leaderEpoch) {
-        long id = writer.client.produce(ID, leaderEpoch, AppendStage.ACKS_LEADER, "value");
+        long id = writer.client.produce(ID, leaderEpoch, AcksCode.LEADER, "value");
         writer.await("appended", () -> writer.client.isReplied(id));
         assertEquals(ErrorCode.NONE, writer.client.reply(id).code());
     }

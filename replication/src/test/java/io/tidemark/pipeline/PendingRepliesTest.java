@@ -36,7 +36,7 @@ class PendingRepliesTest {
                     new SyncAgent("sync", new LaneProxy(ring), () -> 0),
                     Runnable::run);
             InboundConnection source =
-                    new InboundConnection(lane, client.connection(), 1, new ForwardedRequests.Quota(1));
+                    new InboundConnection(lane, client.connection(), 1, new ForwardedRequests.Quota(2, 1));
             PendingReplies pending = new PendingReplies();
             List<Waiting> model = new ArrayList<>();
             long end = 0;
