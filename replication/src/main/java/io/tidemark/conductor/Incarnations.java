@@ -4,6 +4,7 @@ import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.partition.Replica;
+import io.tidemark.pipeline.LaneProxy;
 
 /** Starts and stops, in a safe order, everything that is valid for only one incarnation of the broker. */
 record Incarnations(
@@ -59,7 +60,7 @@ record Incarnations(
         proposals.registration(null);
         metadata.close();
         roles.lost();
-        lanes.broadcast(lane -> lane.fence(reason));
+        lanes.broadcast(LaneProxy::fence);
     }
 
     private void reportFenced(String reason) {

@@ -7,7 +7,6 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ReplicaCompaction;
 import io.tidemark.wire.ErrorCode;
-import org.agrona.DirectBuffer;
 
 /** Applies {@link ReplicaCompaction} in the append stage, and takes outdated replicas offline. */
 final class CompactionGuard {
@@ -19,7 +18,7 @@ final class CompactionGuard {
 
     /** Applies the leader's tombstone limit. Returns false, and fails the event, if the replica is outdated. */
     boolean onReply(ReplicationEvent event) {
-        LanePartition partition = event.partition;
+        LanePartition partition = event.partition();
         if (partition == null) {
             return false;
         }
@@ -27,7 +26,7 @@ final class CompactionGuard {
         ReplicaCompaction compaction = partition.served.compaction();
         long before = compaction.tombstoneLimit();
         long limit = partition.followed.leaderTombstoneLimit();
-        if (!compaction.onReply(limit, event.highWatermark, log.logStartOffset(), log.logEndOffset())) {
+        if (!compaction.onReply(limit, event.fetchReply.highWatermark(), log.logStartOffset(), log.logEndOffset())) {
             replace(partition, "tombstones that it lacks may have been removed: tombstoneLimit=" + limit);
             event.fail(ErrorCode.DIVERGED, null);
             return false;
@@ -55,14 +54,14 @@ final class CompactionGuard {
      * The cleaner splits a batch that grows too large when it is compressed again. A follower that has copied only the
      * first part cannot continue from a leader that has the batch whole.
      */
-    void onRejectedBatch(ReplicationEvent event, LanePartition partition, DirectBuffer buffer) {
+    void onRejectedBatch(FetchReply reply, LanePartition partition) {
         long end = partition.log.logEndOffset();
-        if (!mayHaveGaps(partition.log) || end >= event.highWatermark) {
+        if (!mayHaveGaps(partition.log) || end >= reply.highWatermark()) {
             return;
         }
         RecordBatch first = new RecordBatch();
         try {
-            first.wrap(buffer, event.index, event.length);
+            first.wrap(reply.buffer(), reply.index(), reply.length());
             first.ensureValid();
         } catch (InvalidBatchException corrupt) {
             // It is fetched again.
@@ -78,7 +77,9 @@ final class CompactionGuard {
         ReplicaCompaction compaction = partition.served.compaction();
         boolean isComplete = compaction.onLoss(state.loss(), log.logStartOffset(), log.logEndOffset());
         log.limitTombstoneRemoval(compaction.tombstoneLimit());
-        if (!isComplete && mayHaveGaps(log) && state.leader().broker() != partition.self.broker()) {
+        if (!isComplete
+                && mayHaveGaps(log)
+                && state.leader().broker() != partition.append.self().broker()) {
             replace(
                     partition,
                     "it may have skipped values in favour of lost records: lossEpoch="
@@ -91,7 +92,7 @@ final class CompactionGuard {
     }
 
     private void replace(LanePartition partition, String reason) {
-        partition.outdated = true;
+        partition.append.markOutdated();
         faults.fail(partition, new OutdatedReplicaException(reason + ", logEndOffset=" + partition.log.logEndOffset()));
     }
 }

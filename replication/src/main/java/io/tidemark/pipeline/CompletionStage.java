@@ -8,6 +8,7 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.RecordError;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
@@ -45,19 +46,20 @@ final class CompletionStage {
     }
 
     void onEvent(ReplicationEvent event) {
-        switch (event.type) {
+        LanePartition partition = event.partition();
+        switch (event.type()) {
             case PRODUCE -> onProduce(event);
             case OFFSETS -> onOffsets(event);
-            case DELETE_RECORDS -> RecordDeletion.reply(event, writer);
+            case DELETE_RECORDS -> onDeleteRecords(event);
             case REPLY -> onReply(event);
             case APPLY_STATE, ISR_RESULT -> {
-                if (event.roleChanged && event.partition != null) {
-                    failPending(event.partition, ErrorCode.NOT_LEADER);
+                if (event.stateChange.isNewRole() && partition != null) {
+                    failPending(partition, ErrorCode.NOT_LEADER);
                 }
             }
             case PARTITION_FAILED -> {
-                if (event.partition != null) {
-                    failPending(event.partition, ErrorCode.STORAGE_ERROR);
+                if (partition != null) {
+                    failPending(partition, ErrorCode.STORAGE_ERROR);
                 }
             }
             case FENCE -> failAll(ErrorCode.COORDINATION_LOST);
@@ -79,13 +81,13 @@ final class CompletionStage {
             return;
         }
         // Roles normally share one incarnation. Any other partition is checked individually.
-        long incarnation = advanced.get(0).self.incarnation();
+        long incarnation = advanced.get(0).append.self().incarnation();
         boolean isLeased = pendingCount == 0 || lease.isValid().test(incarnation);
         int kept = 0;
         for (int i = 0; i < advanced.size(); i++) {
             LanePartition partition = advanced.get(i);
-            if ((isLeased && partition.self.incarnation() == incarnation) || isAllowed(partition)) {
-                partition.advancedQueued = false;
+            if ((isLeased && partition.append.self().incarnation() == incarnation) || isAllowed(partition)) {
+                partition.pending.markChecked();
                 complete(partition);
             } else {
                 advanced.set(kept++, partition);
@@ -120,7 +122,7 @@ final class CompletionStage {
         for (int i = 0; i < withPending.size(); i++) {
             LanePartition partition = withPending.get(i);
             failPending(partition, code);
-            partition.listedPending = false;
+            partition.pending.markUnlisted();
         }
         withPending.clear();
         deadlineNs = NO_DEADLINE;
@@ -128,82 +130,92 @@ final class CompletionStage {
 
     /** Fails a produce or offsets request that has no reply yet. A null message selects the code's default. */
     void reject(ReplicationEvent event, ErrorCode code, @Nullable String message) {
-        InboundConnection source = event.source;
-        if (source == null || event.replied) {
+        InboundConnection source = event.source();
+        if (source == null || event.isReplied()) {
             return;
         }
-        event.replied = true;
-        byte[] recordErrors = event.bytes;
-        if (event.type == EventType.PRODUCE
+        event.markReplied();
+        byte[] recordErrors = event.appendResult.recordErrors();
+        if (event.type() == EventType.PRODUCE
                 && recordErrors != null
                 && (source.connection().isInProcess() || source.peerVersion() >= RecordError.SINCE_VERSION)) {
-            encodeProduce(event.correlationId, code, -1, -1, message);
+            encodeProduce(event.correlationId(), code, -1, -1, message);
             source.connection()
                     .send(writer.buffer(), 0, writer.length(), Buffers.wrap(recordErrors), 0, recordErrors.length);
             source.onSent();
-        } else if (event.type == EventType.PRODUCE) {
-            replyProduce(source, event.correlationId, code, -1, -1, message);
-        } else if (event.type == EventType.OFFSETS) {
+        } else if (event.type() == EventType.PRODUCE) {
+            replyProduce(source, event.correlationId(), code, -1, -1, message);
+        } else if (event.type() == EventType.OFFSETS) {
             replyOffsets(source, event, code);
         }
     }
 
     private void onProduce(ReplicationEvent event) {
-        InboundConnection source = event.source;
+        InboundConnection source = event.source();
         if (source == null) {
             return;
         }
-        if (event.code != ErrorCode.NONE) {
-            reject(event, event.code, event.message);
+        if (event.hasFailed()) {
+            reject(event, event.code(), event.message());
             return;
         }
-        event.replied = true;
-        LanePartition partition = event.partition;
-        if (event.acks == AcksCode.NONE || partition == null) {
+        event.markReplied();
+        LanePartition partition = event.partition();
+        ProduceRequest request = event.produce;
+        AppendResult result = event.appendResult;
+        if (request.acks() == AcksCode.NONE || partition == null) {
             return;
         }
-        if (event.acks == AcksCode.LEADER || isAcknowledged(event, partition)) {
-            if (event.acks == AcksCode.ALL) {
-                recordCommit(event.baseOffset, event.receivedNs);
+        if (request.acks() == AcksCode.LEADER || isCommitted(result, partition)) {
+            if (request.acks() == AcksCode.ALL) {
+                recordCommit(result.outcome(), request.receivedNs());
             }
-            acknowledge(source, event.correlationId, event.baseOffset, event.nextOffset, event.appendTimeMs);
+            acknowledge(
+                    source,
+                    event.correlationId(),
+                    result.outcome(),
+                    result.baseOffset(),
+                    result.nextOffset(),
+                    result.appendTimeMs());
             return;
         }
-        if (!partition.listedPending) {
+        if (!partition.pending.isListed()) {
             withPending.add(partition);
-            partition.listedPending = true;
+            partition.pending.markListed();
         }
-        grownSlots += partition.pending.add(source, event);
+        grownSlots += partition.pending.add(
+                source, event.correlationId(), request.receivedNs(), request.deadlineNs(), result);
         pendingCount++;
         source.onParked();
-        deadlineNs = Math.min(deadlineNs, event.deadlineNs);
+        deadlineNs = Math.min(deadlineNs, request.deadlineNs());
     }
 
     /** Returns whether the batch is committed and no earlier one is pending. The append stage checked the lease. */
-    private static boolean isAcknowledged(ReplicationEvent event, LanePartition partition) {
-        return event.nextOffset <= partition.highWatermark
-                && (partition.pending.size() == 0 || partition.pending.firstNextOffset() > event.nextOffset);
+    private static boolean isCommitted(AppendResult result, LanePartition partition) {
+        return result.nextOffset() <= partition.progress.highWatermark()
+                && (partition.pending.size() == 0 || partition.pending.firstNextOffset() > result.nextOffset());
     }
 
     /** A partition without a state was fenced and has no pending requests. */
     private boolean isAllowed(LanePartition partition) {
-        PartitionState state = partition.state;
+        PartitionState state = partition.progress.state();
         return state == null || lease.allows(AcksCode.ALL, state);
     }
 
     private void complete(LanePartition partition) {
         PendingReplies pending = partition.pending;
-        while (pending.size() > 0 && pending.firstNextOffset() <= partition.highWatermark) {
+        while (pending.size() > 0 && pending.firstNextOffset() <= partition.progress.highWatermark()) {
             InboundConnection source = pending.source(0);
             long correlationId = pending.correlationId(0);
+            ErrorCode outcome = pending.outcome(0);
             long baseOffset = pending.baseOffset(0);
             long nextOffset = pending.nextOffset(0);
             long appendTimeMs = pending.appendTimeMs(0);
-            recordCommit(baseOffset, pending.receivedNs(0));
+            recordCommit(outcome, pending.receivedNs(0));
             pending.removeFirst();
             pendingCount--;
             source.onUnparked();
-            acknowledge(source, correlationId, baseOffset, nextOffset, appendTimeMs);
+            acknowledge(source, correlationId, outcome, baseOffset, nextOffset, appendTimeMs);
         }
         if (grownSlots > GROWN_SLOTS_KEPT_MAX) {
             grownSlots -= pending.shrinkIfEmpty();
@@ -211,17 +223,21 @@ final class CompletionStage {
     }
 
     /** Reads the clock, because the lane's cached time would leave out the append. */
-    private void recordCommit(long baseOffset, long receivedNs) {
-        if (AppendConditions.outcome(baseOffset) == ErrorCode.NONE) {
+    private void recordCommit(ErrorCode outcome, long receivedNs) {
+        if (outcome == ErrorCode.NONE) {
             counters.metrics().onCommitted(clock.nanoTime() - receivedNs);
         }
     }
 
     private void acknowledge(
-            InboundConnection source, long correlationId, long baseOffset, long nextOffset, long appendTimeMs) {
-        ErrorCode code = AppendConditions.outcome(baseOffset);
+            InboundConnection source,
+            long correlationId,
+            ErrorCode code,
+            long baseOffset,
+            long nextOffset,
+            long appendTimeMs) {
         LaneCounters.add(counters.acksSent(), code == ErrorCode.NONE ? 1 : 0);
-        encodeProduce(correlationId, code, Math.max(-1, baseOffset), nextOffset, "");
+        encodeProduce(correlationId, code, baseOffset, nextOffset, "");
         int length = writer.length();
         if (appendTimeMs >= 0 && source.connection().isInProcess()) {
             // The Kafka listener reports the append time, which is the payload.
@@ -267,7 +283,7 @@ final class CompletionStage {
             }
             if (pending.size() == 0) {
                 grownSlots -= pending.shrinkIfEmpty();
-                partition.listedPending = false;
+                partition.pending.markUnlisted();
             } else {
                 withPending.set(kept++, partition);
             }
@@ -277,29 +293,43 @@ final class CompletionStage {
 
     /** This is the last stage that uses the log, so ownership is released here. */
     private void onRelease(ReplicationEvent event) {
-        LanePartition partition = event.partition;
+        LanePartition partition = event.partition();
         if (partition != null) {
             // These batches were appended; UNKNOWN_TOPIC would tell the producer that they were not.
             failPending(partition, ErrorCode.NOT_LEADER);
             partition.log.releaseOwnership();
         }
-        if (event.released != null) {
-            event.released.run();
-        }
+        event.command.released().run();
     }
 
     private void onOffsets(ReplicationEvent event) {
-        InboundConnection source = event.source;
-        if (source != null && !event.replied) {
-            event.replied = true;
-            replyOffsets(source, event, event.code);
+        InboundConnection source = event.source();
+        if (source != null && !event.isReplied()) {
+            event.markReplied();
+            replyOffsets(source, event, event.code());
+        }
+    }
+
+    private void onDeleteRecords(ReplicationEvent event) {
+        InboundConnection source = event.source();
+        if (source != null) {
+            event.markReplied();
+            OffsetsResult result = event.offsetsResult;
+            writer.deleteRecordsReply()
+                    .correlationId(event.correlationId())
+                    .code(event.code().code())
+                    .beforeOffset(result.deletingBefore() < 0 ? event.offsets.deleteBefore() : result.deletingBefore())
+                    .logStartOffset(event.hasFailed() ? -1 : result.logStartOffset())
+                    .message(Objects.requireNonNullElse(
+                            event.message(), event.code().text()));
+            source.send(writer.buffer(), 0, writer.length());
         }
     }
 
     private void onReply(ReplicationEvent event) {
-        InboundConnection target = connections.get(event.connectionId);
-        byte[] bytes = event.bytes;
-        if (target == null || bytes == null) {
+        InboundConnection target = connections.get(event.command.connectionId());
+        byte[] bytes = event.command.reply();
+        if (target == null) {
             return;
         }
         target.forwarded().onReply();
@@ -312,17 +342,18 @@ final class CompletionStage {
 
     private void replyOffsets(InboundConnection source, ReplicationEvent event, ErrorCode code) {
         boolean ok = code == ErrorCode.NONE;
+        LanePartition partition = event.partition();
+        OffsetsResult result = event.offsetsResult;
         writer.offsetsReply()
-                .correlationId(event.correlationId)
+                .correlationId(event.correlationId())
                 .code(code.code())
-                .logStartOffset(ok ? event.baseOffset : -1)
-                .endOffset(ok ? event.nextOffset : -1)
-                .lastStableOffset(
-                        ok && event.partition != null ? event.partition.served.stableOffset(event.nextOffset) : -1)
-                .foundOffset(ok ? event.found.offset() : -1)
-                .foundTimestamp(ok ? event.found.timestamp() : -1)
-                .foundEpoch(ok ? event.found.epoch() : -1)
-                .leaderEpoch(event.leaderEpoch);
+                .logStartOffset(ok ? result.logStartOffset() : -1)
+                .endOffset(ok ? result.endOffset() : -1)
+                .lastStableOffset(ok && partition != null ? partition.served.stableOffset(result.endOffset()) : -1)
+                .foundOffset(ok ? result.found().offset() : -1)
+                .foundTimestamp(ok ? result.found().timestamp() : -1)
+                .foundEpoch(ok ? result.found().epoch() : -1)
+                .leaderEpoch(result.leaderEpoch() < 0 ? event.offsets.leaderEpoch() : result.leaderEpoch());
         source.send(writer.buffer(), 0, writer.length());
     }
 
@@ -339,7 +370,7 @@ final class CompletionStage {
 
     private void encodeProduce(
             long correlationId, ErrorCode code, long baseOffset, long nextOffset, @Nullable String message) {
-        if (code != ErrorCode.NONE && !AppendConditions.isUnmet(code)) {
+        if (code != ErrorCode.NONE && !isUnmetCondition(code)) {
             counters.metrics().onProduceError();
         }
         writer.produceReply()
@@ -348,5 +379,11 @@ final class CompletionStage {
                 .baseOffset(baseOffset)
                 .nextOffset(nextOffset)
                 .message(message == null ? code.text() : message);
+    }
+
+    private static boolean isUnmetCondition(ErrorCode code) {
+        return code == ErrorCode.OFFSET_MISMATCH
+                || code == ErrorCode.OFFSET_OUT_OF_RANGE
+                || code == ErrorCode.FENCED_LEADER_EPOCH;
     }
 }

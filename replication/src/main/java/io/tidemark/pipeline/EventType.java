@@ -1,18 +1,26 @@
 package io.tidemark.pipeline;
 
-/** Kinds of {@link ReplicationEvent}. */
+/** Kinds of {@link ReplicationEvent}, grouped by their input part. */
 enum EventType {
     NONE,
-    /** A client's produce request. */
+
+    // The input is ReplicationEvent.produce.
+    /** A request to append a batch or a marker. */
     PRODUCE,
-    /** A follower's fetch request, from a socket of the lane. */
+
+    // The input is ReplicationEvent.read.
+    /** A follower's fetch request. */
     FETCH,
     /** A client's read. */
     CONSUME,
+
+    // The input is ReplicationEvent.offsets.
     /** A client's offsets request. */
     OFFSETS,
     /** A client's request to raise the log start offset. */
     DELETE_RECORDS,
+
+    // The input is ReplicationEvent.fetchReply.
     /** Batches that a leader sent to this follower. */
     REPLICA_DATA,
     /** A leader's reply that this follower's log has diverged. */
@@ -21,6 +29,8 @@ enum EventType {
     REPLICA_RESTART,
     /** A leader's high watermark without data. */
     REPLICA_OFFSETS,
+
+    // The input is ReplicationEvent.command.
     /** A log failed: its partition is fenced. */
     PARTITION_FAILED,
     /** A partition state, from the conductor. */

@@ -4,7 +4,6 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.ProducerTable.Check;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.KafkaAppend;
 
 /** Decides the batches of producers that a partition may have forgotten (R11). */
 final class ForgottenProducers {
@@ -13,8 +12,8 @@ final class ForgottenProducers {
     /** Rejects a batch that only an evicted entry of the producer table could have shown to be a duplicate. */
     static boolean rejectIfEvicted(
             ReplicationEvent event, LanePartition partition, RecordBatch batch, Check check, long nowMs) {
-        boolean isUnverified = event.isConditional
-                ? event.expectedOffset == AppendConditions.NONE
+        boolean isUnverified = event.produce.isConditional()
+                ? event.produce.expectedOffset() == ProduceRequest.ANY
                 : check == Check.APPEND && batch.baseSequence() == 0;
         if (!isUnverified) {
             return false;
@@ -24,8 +23,8 @@ final class ForgottenProducers {
         TopicRules rules = partition.handle.settings().rules();
         boolean isStoredAsSent =
                 !rules.usesAppendTime() && (!rules.replacesFarTimestamps() || batch.maxTimestamp() <= nowMs);
-        long timestamp =
-                isStoredAsSent || KafkaAppend.isMarker(event.leaderEpoch) ? batch.maxTimestamp() : Long.MIN_VALUE;
+        boolean resumes = event.produce.origin() == AppendOrigin.RESUMING_CLIENT;
+        long timestamp = isStoredAsSent || resumes ? batch.maxTimestamp() : Long.MIN_VALUE;
         ProducerTable producers = partition.handle.producers();
         if (!producers.rejectIfEvicted(batch.producerId(), batch.producerEpoch(), batch.baseSequence(), timestamp)) {
             return false;
@@ -38,19 +37,19 @@ final class ForgottenProducers {
     /** Returns whether to append the valid batch of an unknown producer. Otherwise fails the event. */
     static boolean resume(ReplicationEvent event, LanePartition partition, RecordBatch batch, boolean isNoDuplicate) {
         ProducerTable producers = partition.handle.producers();
-        if (!KafkaAppend.isMarker(event.leaderEpoch)) {
+        if (event.produce.origin() != AppendOrigin.RESUMING_CLIENT) {
             event.fail(ErrorCode.UNKNOWN_PRODUCER, null);
         } else if (!isNoDuplicate
                 && !producers.mayResume(batch.producerId(), batch.producerEpoch(), batch.maxTimestamp())) {
             failAsPossibleDuplicate(event, partition, batch);
-        } else if (event.leaderEpoch != KafkaAppend.OLDEST_BATCH) {
+        } else if (!event.produce.isOldestBatch()) {
             // Every Kafka client retries after this code, and knows that nothing was stored.
             event.fail(
                     ErrorCode.NOT_ENOUGH_REPLICAS,
                     "the partition does not know this producer: partition=" + partition.log.partition()
                             + ", producerId=" + batch.producerId() + "; retry from the oldest unacknowledged batch");
         }
-        return event.code == ErrorCode.NONE;
+        return !event.hasFailed();
     }
 
     private static void failAsPossibleDuplicate(ReplicationEvent event, LanePartition partition, RecordBatch batch) {

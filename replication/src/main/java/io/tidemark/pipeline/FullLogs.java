@@ -3,8 +3,8 @@ package io.tidemark.pipeline;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
 import io.tidemark.partition.PartitionLeader;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,7 +18,9 @@ final class FullLogs {
     /** Only a fetch reply can retry a truncation. Without one, the rejection expires after this many polls. */
     private static final int TRUNCATION_POLLS = 20;
 
-    private final Set<LanePartition> full = new LinkedHashSet<>();
+    /** The full logs, each with the polls for which its rejected truncation still counts. */
+    private final Map<LanePartition, Integer> full = new LinkedHashMap<>();
+
     private final LaneFaults faults;
     private long nextPollNs = Long.MIN_VALUE;
 
@@ -33,16 +35,16 @@ final class FullLogs {
                             + " the ISR until there is space: {}",
                     cause.getMessage());
         }
-        full.add(partition);
+        full.putIfAbsent(partition, 0);
     }
 
     void onTruncationRejected(LanePartition partition, DiskFullException cause) {
-        partition.truncationPollsLeft = TRUNCATION_POLLS;
         add(partition, cause);
+        full.put(partition, TRUNCATION_POLLS);
     }
 
     void onTruncated(LanePartition partition) {
-        partition.truncationPollsLeft = 0;
+        full.replace(partition, 0);
     }
 
     long deadlineNs() {
@@ -54,22 +56,24 @@ final class FullLogs {
             return;
         }
         nextPollNs = nowNs + POLL_NS;
-        full.removeIf(partition -> partition.failed || !poll(partition, nowNs));
+        full.entrySet().removeIf(entry -> entry.getKey().append.hasFailed() || !poll(entry, nowNs));
     }
 
     /** Returns whether the log is still waiting for space. */
-    private boolean poll(LanePartition partition, long nowNs) {
-        partition.truncationPollsLeft = partition.follower == null ? 0 : Math.max(0, partition.truncationPollsLeft - 1);
+    private boolean poll(Map.Entry<LanePartition, Integer> entry, long nowNs) {
+        LanePartition partition = entry.getKey();
+        int pollsLeft = partition.progress.follower() == null ? 0 : Math.max(0, entry.getValue() - 1);
+        entry.setValue(pollsLeft);
         boolean isFull;
         faults.touch(partition);
         try {
-            isFull = partition.truncationPollsLeft > 0 || !partition.log.retryAllocation();
+            isFull = pollsLeft > 0 || !partition.log.retryAllocation();
         } catch (StorageException e) {
             faults.fail(partition, e);
             return false;
         }
         partition.followed.setDiskFull(isFull);
-        PartitionLeader leader = partition.leader;
+        PartitionLeader leader = partition.progress.leader();
         if (leader != null) {
             leader.onDiskFull(isFull, nowNs);
         }

@@ -8,6 +8,8 @@ import io.tidemark.fetch.FollowerFetcher;
 import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.fetch.ServedPartition;
+import io.tidemark.log.TransactionMarker;
+import io.tidemark.partition.PartitionLeader;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
@@ -40,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * restarts the lane ({@link LaneRestart}). A coordinator contains its own exceptions. Any other exception is a bug and
  * fences the lane permanently: pending and later requests fail with INTERNAL, and the conductor is notified.
  */
-final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatus, OffsetLookup.Requests {
+final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Requests {
     private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
     /** Bounds the loop in {@link #onBatchEnd}, where each round fences at least one log. */
     private static final int FAULT_ROUNDS_MAX = 100_000;
@@ -82,6 +84,7 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
     private final FollowerFetcher fetcher;
     private final LaneService service;
     private final ProducerTimers producerTimers;
+    private final Handshakes handshakes;
     private final RequestDispatcher dispatcher;
     private final EventPoller.Handler<ReplicationEvent> onAppend = this::pollAppend;
     private final EventPoller.Handler<ReplicationEvent> onProgress = handler(Stage.PROGRESS);
@@ -123,7 +126,8 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
         rejections = new Rejections(completion, consumes);
         service = context.service().create(context, transport, this::nowNs);
         producerTimers = new ProducerTimers(partitions, service, nowNs());
-        dispatcher = new RequestDispatcher(this, context, partitions, fetches, barriers, service);
+        handshakes = new Handshakes(this, context, partitions, fetches);
+        dispatcher = new RequestDispatcher(this, context, partitions, handshakes, barriers, service);
     }
 
     /** Starts accepting connections. Only lane 0 binds a socket; the others return port 0. */
@@ -210,14 +214,14 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
     }
 
     private boolean pollAppend(ReplicationEvent event, long sequence, boolean endOfBatch) {
-        LocalMessage request = event.localRequest;
+        LocalMessage request = event.localRequest();
         if (request != null) {
             decodeLocal(request, event);
         }
         stage(Stage.APPEND, event);
         return ++ringHandled < context.config().limits().ringBatchMax()
                 && !endOfBatch
-                && RequestDispatcher.canBatch(request, ring.get(sequence + 1).localRequest);
+                && RequestDispatcher.canBatch(request, ring.get(sequence + 1).localRequest());
     }
 
     private void decodeLocal(LocalMessage request, ReplicationEvent event) {
@@ -242,8 +246,9 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
 
     private boolean pollCompletion(ReplicationEvent event, long sequence, boolean endOfBatch) {
         stage(Stage.COMPLETION, event);
-        if (event.localRequest != null) {
-            localClients.release(event.localRequest);
+        LocalMessage request = event.localRequest();
+        if (request != null) {
+            localClients.release(request);
         }
         event.clear();
         return true;
@@ -317,15 +322,12 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
     @Nullable
     String appendInternal(LanePartition partition, DirectBuffer batch, int length) {
         ReplicationEvent event = socketRing.nextSlot();
-        event.type = EventType.PRODUCE;
-        event.partition = partition;
-        event.leaderEpoch = partition.leaderEpoch();
-        event.acks = AcksCode.ALL;
-        event.buffer = batch;
-        event.index = 0;
-        event.length = length;
+        event.begin(EventType.PRODUCE, partition);
+        event.produce.fill(batch, length, partition.progress.leaderEpoch());
         runSocketEvent();
-        String failure = event.appended ? null : Objects.requireNonNullElse(event.message, event.code.text());
+        String failure = event.appendResult.hasGrown()
+                ? null
+                : Objects.requireNonNullElse(event.message(), event.code().text());
         event.clear();
         return failure;
     }
@@ -369,7 +371,7 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
     }
 
     private void runAppend(ReplicationEvent event) {
-        LanePartition target = event.type == EventType.PRODUCE && event.source != null ? event.partition : null;
+        LanePartition target = event.type() == EventType.PRODUCE && event.source() != null ? event.partition() : null;
         long endOffset = target == null ? -1 : target.log.logEndOffset();
         try {
             append.onEvent(event);
@@ -388,9 +390,9 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
     }
 
     private void onStageFailure(Stage stage, ReplicationEvent event, Throwable cause) {
-        InboundConnection source = event.source;
-        if (source != null && (event.type == EventType.CONSUME || event.type == EventType.OFFSETS)) {
-            event.type = EventType.NONE;
+        InboundConnection source = event.source();
+        if (source != null && (event.type() == EventType.CONSUME || event.type() == EventType.OFFSETS)) {
+            event.drop();
             requestFailures.close(source, cause);
         } else if (cause instanceof OutOfMemoryError memory && stage != Stage.APPEND) {
             restart.begin(memory);
@@ -404,22 +406,27 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
     }
 
     private void runProgress(ReplicationEvent event) {
-        if (event.type == EventType.CONSUME && event.code != ErrorCode.NONE) {
+        if (event.type() == EventType.CONSUME && event.hasFailed()) {
             rejections.reject(event);
             return;
         }
-        if (event.type == EventType.REGISTERED && event.replica != null && event.text != null) {
-            dispatcher.onRegistered(event.replica, event.text);
-        } else if (event.type == EventType.FENCE) {
-            dispatcher.onFence();
+        if (event.type() == EventType.REGISTERED) {
+            handshakes.onRegistered(event.command.self(), event.command.clusterId());
+        } else if (event.type() == EventType.FENCE) {
+            handshakes.onFence();
         }
         progress.onEvent(event, nowNs());
         faults.afterProgress(event);
-        LanePartition partition = event.partition;
-        if (event.roleChanged && partition != null && partition.leader != null) {
-            service.onLeading(new LaneLedReplica(this, partition, partition.leader, context.lease(), faults));
-        } else if (event.marker != null && event.appended && partition != null) {
-            service.onMarker(partition.id, event.marker);
+        LanePartition partition = event.partition();
+        if (partition == null) {
+            return;
+        }
+        PartitionLeader leader = partition.progress.leader();
+        TransactionMarker marker = event.appendResult.marker();
+        if (event.stateChange.isNewRole() && leader != null) {
+            service.onLeading(new LaneLedReplica(this, partition, leader, context.lease(), faults));
+        } else if (marker != null) {
+            service.onMarker(partition.id, marker);
         }
     }
 
@@ -443,7 +450,7 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
         consumes.failAll(ErrorCode.COORDINATION_LOST);
         restart.beginReset();
         ReplicationEvent event = socketRing.nextSlot();
-        event.type = EventType.FENCE;
+        event.begin(EventType.FENCE, null);
         runSocketEvent();
         event.clear();
     }
@@ -473,7 +480,7 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
                         "Taking the replica of {} on broker {} offline: its log failed",
                         failed.log.partition(),
                         context.config().brokerId(),
-                        faultEvent.cause);
+                        faultEvent.command.cause());
                 runSocketEvent();
                 faultEvent.clear();
             }
@@ -524,7 +531,7 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
         ReplicationEvent event = socketRing.nextSlot();
         try {
             decode(connection, frame, event);
-            if (event.type != EventType.NONE) {
+            if (event.type() != EventType.NONE) {
                 runSocketEvent();
             }
         } finally {
@@ -541,8 +548,7 @@ final class Lane implements InboundConnection.Owner, RequestDispatcher.LaneStatu
             onFailure(e);
             connection.closeAfterReply();
         } catch (Throwable e) {
-            event.type = EventType.NONE;
-            event.source = null;
+            event.drop();
             requestFailures.close(connection, e);
         }
     }

@@ -72,19 +72,15 @@ public final class LaneCounters {
         return leaderEpochs;
     }
 
-    /** Records appended, as leader or follower. */
-    AtomicLong recordsAppended() {
-        return recordsAppended;
+    /** Counts a batch that was appended, as leader or follower. */
+    void onAppended(int records) {
+        add(batchesAppended, 1);
+        add(recordsAppended, records);
     }
 
     /** Records that embedded clients appended through the ring, without a socket. */
     AtomicLong recordsAppendedLocal() {
         return recordsAppendedLocal;
-    }
-
-    /** Batches appended, as leader or follower. */
-    AtomicLong batchesAppended() {
-        return batchesAppended;
     }
 
     AtomicLong fetchReplies() {

@@ -3,9 +3,11 @@ package io.tidemark.pipeline;
 import io.tidemark.fetch.PartitionFaults;
 import io.tidemark.fetch.ServedPartition;
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.StorageException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StoreRollback;
+import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,21 +45,21 @@ final class LaneFaults implements PartitionFaults {
     @Override
     public boolean onCorruption(ServedPartition served, CorruptLogException cause) {
         LanePartition partition = (LanePartition) served.owner();
-        if (partition.corruption == null) {
-            partition.corruption = cause;
+        if (partition.faults.noteCorruption(cause)) {
             LaneCounters.add(counters.logCorruptions(), 1);
         }
         if (failIfReplaceable(partition)) {
             return true;
         }
         // Log only when the count doubles, because readers may retry rapidly.
-        if (Integer.bitCount(++partition.corruptReads) == 1) {
+        int times = partition.faults.countCorruptRead();
+        if (Integer.bitCount(times) == 1) {
             LOG.error(
                     "The log of {} is corrupt but stays online as the only in-sync replica: times={}; "
                             + "bring another replica back, or stop the broker and restore the log or run "
                             + "'tidemark log salvage' on its directory",
                     partition.log.partition(),
-                    partition.corruptReads,
+                    times,
                     cause);
         }
         return false;
@@ -65,18 +67,18 @@ final class LaneFaults implements PartitionFaults {
 
     /** Corruption that was found in the only in-sync replica may be repairable in a new partition state. */
     void afterProgress(ReplicationEvent event) {
-        LanePartition partition = event.partition;
-        if (event.stateChanged && partition != null && partition.role != PartitionRole.NONE) {
+        LanePartition partition = event.partition();
+        if (event.stateChange.state() != null && partition != null && partition.progress.role() != PartitionRole.NONE) {
             failIfReplaceable(partition);
         }
     }
 
     /** Fails a log that is known to be corrupt, unless it is the only in-sync replica, and returns whether it did. */
     private boolean failIfReplaceable(LanePartition partition) {
-        CorruptLogException cause = partition.corruption;
-        PartitionState state = partition.state;
+        CorruptLogException cause = partition.faults.corruption();
+        PartitionState state = partition.progress.state();
         if (cause == null
-                || (partition.role == PartitionRole.LEADER
+                || (partition.progress.role() == PartitionRole.LEADER
                         && (state == null || state.isr().size() <= 1))) {
             return false;
         }
@@ -91,19 +93,25 @@ final class LaneFaults implements PartitionFaults {
 
     /** Records that a log's mapped memory is about to be accessed. */
     void touch(LanePartition partition) {
-        if (!partition.touched) {
+        if (!partition.faults.isTouched()) {
             touched.add(partition);
-            partition.touched = true;
+            partition.faults.markTouched();
         }
     }
 
     void fail(LanePartition partition, Throwable cause) {
-        if (!partition.failed && !failed.contains(partition)) {
+        if (!partition.append.hasFailed() && !failed.contains(partition)) {
             // A failed allocation must not leave the lists out of step.
             causes.ensureCapacity(causes.size() + 1);
             failed.add(partition);
             causes.add(cause);
         }
+    }
+
+    /** Fails the event together with its log. */
+    void onStorageError(ReplicationEvent event, LanePartition partition, StorageException cause) {
+        event.fail(ErrorCode.STORAGE_ERROR, cause.getMessage());
+        fail(partition, cause);
     }
 
     /** Fails every log used in this batch, because compiled code may report a mapped-memory fault late. */
@@ -120,16 +128,15 @@ final class LaneFaults implements PartitionFaults {
 
     /** Reports, once per leader epoch, that a follower keeps committed records that its leader lacks. */
     void truncationRejected(LanePartition partition, long target) {
-        if (partition.truncationRejectedIn != partition.leaderEpoch()) {
-            partition.truncationRejectedIn = partition.leaderEpoch();
+        if (partition.faults.noteRejectedTruncation(partition.progress.leaderEpoch())) {
             LOG.error(
                     "Replica keeps its log and stops replicating, because its leader lacks committed records and no"
                             + " loss is declared: partition={}, leaderEpoch={}, divergesAt={}, highWatermark={}; the"
                             + " coordination store or the leader's data directory has gone back in time; {}",
                     partition.log.partition(),
-                    partition.leaderEpoch(),
+                    partition.progress.leaderEpoch(),
                     target,
-                    partition.highWatermark,
+                    partition.progress.highWatermark(),
                     StoreRollback.REPAIR);
         }
     }
@@ -154,7 +161,7 @@ final class LaneFaults implements PartitionFaults {
 
     void forgetTouched() {
         for (int i = 0; i < touched.size(); i++) {
-            touched.get(i).touched = false;
+            touched.get(i).faults.forgetTouch();
         }
         touched.clear();
     }
@@ -165,10 +172,10 @@ final class LaneFaults implements PartitionFaults {
 
     /** Fills the event that fences the oldest failed partition, and returns that partition. */
     LanePartition pollInto(ReplicationEvent event) {
-        event.type = EventType.PARTITION_FAILED;
-        event.partition = failed.remove(0);
-        event.cause = causes.remove(0);
-        return event.partition;
+        LanePartition partition = failed.remove(0);
+        event.begin(EventType.PARTITION_FAILED, partition);
+        event.command.fillPartitionFailed(causes.remove(0));
+        return partition;
     }
 
     void clear() {

@@ -39,7 +39,7 @@ record LaneLedReplica(
 
     @Override
     public int leaderEpoch() {
-        return partition.leaderEpoch();
+        return partition.progress.leaderEpoch();
     }
 
     @Override
@@ -49,7 +49,7 @@ record LaneLedReplica(
 
     @Override
     public boolean isLeading() {
-        return leader.equals(partition.leader) && !partition.failed;
+        return leader.equals(partition.progress.leader()) && !partition.append.hasFailed();
     }
 
     @Override
@@ -79,7 +79,7 @@ record LaneLedReplica(
 
     @Override
     public long highWatermark() {
-        return partition.highWatermark;
+        return partition.progress.highWatermark();
     }
 
     @Override
@@ -89,7 +89,7 @@ record LaneLedReplica(
             return ErrorCode.INVALID_REQUEST;
         }
         return TransactionAppends.codeOf(TransactionAppends.admission(
-                partition, partition.state, producerId, transaction.epoch(), transaction.number()));
+                partition, partition.progress.state(), producerId, transaction.epoch(), transaction.number()));
     }
 
     @Override

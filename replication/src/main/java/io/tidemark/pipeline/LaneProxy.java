@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A method returns false, with no effect, if the ring is full or the lane is closed. The caller retries later.
  */
 public final class LaneProxy implements LocalLane {
+    private static final long NO_SLOT = -1;
+
     private final LaneRing ring;
 
     LaneProxy(LaneRing ring) {
@@ -30,23 +32,22 @@ public final class LaneProxy implements LocalLane {
      * first {@link #applyState}.
      */
     public boolean registered(Replica self, String clusterId) {
-        ReplicationEvent event = claim(EventType.REGISTERED);
-        if (event == null) {
+        long slot = claim(EventType.REGISTERED, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.replica = self;
-        event.text = clusterId;
-        return publish(event);
+        ring.get(slot).command.fillRegistered(self, clusterId);
+        return publish(slot);
     }
 
     /** Applies a partition state unless it is stale, so states may be repeated or reordered. */
     public boolean applyState(PartitionAssignment assignment) {
-        ReplicationEvent event = claim(EventType.APPLY_STATE);
-        if (event == null) {
+        long slot = claim(EventType.APPLY_STATE, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.assignment = assignment;
-        return publish(event);
+        ring.get(slot).command.fillApplyState(assignment);
+        return publish(slot);
     }
 
     /**
@@ -56,78 +57,73 @@ public final class LaneProxy implements LocalLane {
      */
     public boolean isrResult(
             PartitionId id, PartitionState proposed, IsrOutcome outcome, @Nullable PartitionState stored) {
-        ReplicationEvent event = claim(EventType.ISR_RESULT);
-        if (event == null) {
+        long slot = claim(EventType.ISR_RESULT, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.partitionId = id;
-        event.proposed = proposed;
-        event.outcome = outcome;
-        event.state = stored;
-        return publish(event);
+        ring.get(slot).command.fillIsrResult(id, proposed, outcome, stored);
+        return publish(slot);
     }
 
     /** Makes a partition's leader prepare a handover. The reply is left in the request. */
     public boolean prepareHandover(HandoverRequest request) {
-        ReplicationEvent event = claim(EventType.HANDOVER);
-        if (event == null) {
+        long slot = claim(EventType.HANDOVER, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.handover = request;
-        return publish(event);
+        ring.get(slot).command.fillHandover(request);
+        return publish(slot);
     }
 
     /** Replaces the registered brokers. The list must be immutable. */
     public boolean brokers(List<BrokerRegistration> live) {
-        ReplicationEvent event = claim(EventType.BROKERS);
-        if (event == null) {
+        long slot = claim(EventType.BROKERS, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.brokers = live;
-        return publish(event);
+        ring.get(slot).command.fillBrokers(live);
+        return publish(slot);
     }
 
     /** Reports that a broker's incarnations up to the given one are confirmed dead. */
     public boolean peerDead(int broker, long incarnation) {
         Replica dead = new Replica(broker, incarnation);
-        ReplicationEvent event = claim(EventType.PEER_DEAD);
-        if (event == null) {
+        long slot = claim(EventType.PEER_DEAD, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.replica = dead;
-        return publish(event);
+        ring.get(slot).command.fillPeerDead(dead);
+        return publish(slot);
     }
 
     /** Runs a log's owner-only maintenance. If this returns false, the next append or maintenance pass covers it. */
     public boolean logWork(Log log) {
-        ReplicationEvent event = claim(EventType.LOG_WORK);
-        if (event == null) {
+        long slot = claim(EventType.LOG_WORK, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.log = log;
-        return publish(event);
+        ring.get(slot).command.fillLogWork(log);
+        return publish(slot);
     }
 
     /** Reports a corrupt log. If this returns false, a later check finds the corruption again. */
     public boolean logCorrupt(Log log, CorruptLogException corruption) {
-        ReplicationEvent event = claim(EventType.LOG_CORRUPT);
-        if (event == null) {
+        long slot = claim(EventType.LOG_CORRUPT, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.log = log;
-        event.cause = corruption;
-        return publish(event);
+        ring.get(slot).command.fillLogCorrupt(log, corruption);
+        return publish(slot);
     }
 
     /** Completes an fsync; {@code failure} is null on success. */
     boolean flushed(LanePartition partition, @Nullable Throwable failure) {
-        ReplicationEvent event = claim(EventType.FLUSHED);
-        if (event == null) {
+        long slot = claim(EventType.FLUSHED, partition);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.partition = partition;
-        event.cause = failure;
-        return publish(event);
+        ring.get(slot).command.fillFlushed(failure);
+        return publish(slot);
     }
 
     /**
@@ -136,13 +132,12 @@ public final class LaneProxy implements LocalLane {
      * @param released runs on the lane's thread afterwards, even if the lane did not have the partition
      */
     public boolean release(PartitionId id, Runnable released) {
-        ReplicationEvent event = claim(EventType.RELEASE);
-        if (event == null) {
+        long slot = claim(EventType.RELEASE, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.partitionId = id;
-        event.released = released;
-        return publish(event);
+        ring.get(slot).command.fillRelease(id, released);
+        return publish(slot);
     }
 
     /**
@@ -151,32 +146,27 @@ public final class LaneProxy implements LocalLane {
      * @param header the SBE header and message; ownership passes to the lane
      */
     public boolean reply(long connectionId, byte[] header) {
-        ReplicationEvent event = claim(EventType.REPLY);
-        if (event == null) {
+        long slot = claim(EventType.REPLY, null);
+        if (slot == NO_SLOT) {
             return false;
         }
-        event.connectionId = connectionId;
-        event.bytes = header;
-        return publish(event);
+        ring.get(slot).command.fillReply(connectionId, header);
+        return publish(slot);
     }
 
     /**
      * Handles session loss: clears all roles, fails pending requests with COORDINATION_LOST and closes fetch
      * connections. {@link #registered} and {@link #applyState} restore the roles.
      */
-    public boolean fence(String reason) {
-        ReplicationEvent event = claim(EventType.FENCE);
-        if (event == null) {
-            return false;
-        }
-        event.text = reason;
-        return publish(event);
+    public boolean fence() {
+        long slot = claim(EventType.FENCE, null);
+        return slot != NO_SLOT && publish(slot);
     }
 
     /** Triggers a duty cycle, to distinguish an idle lane from a stalled one. */
     public boolean ping() {
-        ReplicationEvent event = claim(EventType.NONE);
-        return event != null && publish(event);
+        long slot = claim(EventType.NONE, null);
+        return slot != NO_SLOT && publish(slot);
     }
 
     /** Returns a counter that increases with every duty cycle and every event. */
@@ -199,13 +189,12 @@ public final class LaneProxy implements LocalLane {
 
     @Override
     public boolean offer(LocalMessage request) {
-        long sequence = ring.hasRoomForClients() ? claim() : -1;
-        if (sequence < 0) {
+        long slot = ring.hasRoomForClients() ? claim(EventType.NONE, null) : NO_SLOT;
+        if (slot == NO_SLOT) {
             return false;
         }
-        ring.get(sequence).localRequest = request;
-        ring.publish(sequence);
-        return true;
+        ring.get(slot).carry(request);
+        return publish(slot);
     }
 
     @Override
@@ -214,30 +203,21 @@ public final class LaneProxy implements LocalLane {
     }
 
     /** The caller must not allocate before {@link #publish}, because an unpublished slot blocks the ring. */
-    private @Nullable ReplicationEvent claim(EventType type) {
-        long sequence = claim();
-        if (sequence < 0) {
-            return null;
-        }
-        ReplicationEvent event = ring.get(sequence);
-        event.type = type;
-        event.sequence = sequence;
-        return event;
-    }
-
-    private boolean publish(ReplicationEvent event) {
-        ring.publish(event.sequence);
-        return true;
-    }
-
-    private long claim() {
+    private long claim(EventType type, @Nullable LanePartition partition) {
         if (ring.isStopped()) {
-            return -1;
+            return NO_SLOT;
         }
         try {
-            return ring.tryNext();
+            long slot = ring.tryNext();
+            ring.get(slot).begin(type, partition);
+            return slot;
         } catch (InsufficientCapacityException e) {
-            return -1;
+            return NO_SLOT;
         }
+    }
+
+    private boolean publish(long slot) {
+        ring.publish(slot);
+        return true;
     }
 }

@@ -39,9 +39,9 @@ final class LaneRestart {
     /** Also recovers the log that the append stage was changing. */
     void beginInAppend(ReplicationEvent event, OutOfMemoryError failure) {
         begin(failure);
-        LanePartition partition = event.partition;
-        PartitionAssignment assignment = event.assignment;
-        switch (event.type) {
+        LanePartition partition = event.partition();
+
+        switch (event.type()) {
             case PRODUCE, REPLICA_DATA -> appendedTo = partition;
             case REPLICA_DIVERGED, REPLICA_RESTART -> {
                 if (partition != null) {
@@ -49,7 +49,8 @@ final class LaneRestart {
                 }
             }
             case APPLY_STATE -> {
-                if (partition == null && assignment != null && assignment.log() != null) {
+                PartitionAssignment assignment = event.command.assignment();
+                if (partition == null && assignment.log() != null) {
                     // The conductor hands a log over only once.
                     conductor.partitionFailed(assignment.id(), failure);
                 }
@@ -73,9 +74,9 @@ final class LaneRestart {
 
     /** Drops a request or a fetch reply that comes before the reset, which closes its connection. */
     void beforeStage(ReplicationEvent event) {
-        if (isResetDue && (event.source != null || event.type.changesLog())) {
+        if (isResetDue && (event.source() != null || event.type().changesLog())) {
             event.fail(ErrorCode.COORDINATION_LOST, null);
-            event.type = EventType.NONE;
+            event.drop();
         }
     }
 
@@ -84,21 +85,19 @@ final class LaneRestart {
         if (!isSuspended) {
             return;
         }
-        LanePartition partition = event.partition;
-        if (event.type == EventType.REGISTERED) {
+        LanePartition partition = event.partition();
+        if (event.type() == EventType.REGISTERED) {
             isSuspended = isResetDue;
-        } else if (partition != null && (event.type == EventType.APPLY_STATE || event.type == EventType.ISR_RESULT)) {
-            partition.appendState = null;
-            partition.appendRole = PartitionRole.NONE;
-            event.stateChanged = false;
-            event.roleChanged = false;
+        } else if (partition != null
+                && (event.type() == EventType.APPLY_STATE || event.type() == EventType.ISR_RESULT)) {
+            AppendStage.revokeRole(event, partition);
         }
     }
 
     /** Starts the reset. The caller must drop the roles next, and call {@link #begin} if that runs out of memory. */
     void beginReset() {
         LanePartition partition = appendedTo;
-        if (partition != null && !partition.failed) {
+        if (partition != null && !partition.append.hasFailed()) {
             try {
                 ProducerReplay.rebuild(partition.handle.producers(), partition.log);
             } catch (StorageException e) {

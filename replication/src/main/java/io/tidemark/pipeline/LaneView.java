@@ -84,7 +84,7 @@ public final class LaneView {
         Lane lane = agent.lane();
         if (lane != null) {
             lane.partitions().forEach(partition -> {
-                if (partition.failed && !partition.outdated) {
+                if (partition.append.hasFailed() && !partition.append.isOutdated()) {
                     action.accept(partition.id, partition.log);
                 }
             });
@@ -94,13 +94,13 @@ public final class LaneView {
     /** Returns -1 if the lane does not have the partition. */
     public static int epochOf(LaneAgent agent, long topicIdHigh, long topicIdLow, int number) {
         LanePartition partition = find(agent, topicIdHigh, topicIdLow, number);
-        return partition == null ? -1 : partition.leaderEpoch();
+        return partition == null ? -1 : partition.progress.leaderEpoch();
     }
 
     /** Returns the broker's incarnation as the leader knows it; -1 if unknown or if the lane does not lead. */
     public static long knownIncarnationOf(int broker, LaneAgent agent, long topicIdHigh, long topicIdLow, int number) {
         LanePartition partition = find(agent, topicIdHigh, topicIdLow, number);
-        PartitionLeader leader = partition == null ? null : partition.leader;
+        PartitionLeader leader = partition == null ? null : partition.progress.leader();
         return leader == null
                 ? -1
                 : leader.registrations().stream()
@@ -116,13 +116,13 @@ public final class LaneView {
         return partition == null
                 ? List.of()
                 : Arrays.asList(
-                        partition.role,
-                        partition.self,
-                        partition.failed,
-                        partition.highWatermark,
+                        partition.progress.role(),
+                        partition.append.self(),
+                        partition.append.hasFailed(),
+                        partition.progress.highWatermark(),
                         partition.log.logStartOffset(),
                         partition.log.logEndOffset(),
-                        partition.leader);
+                        partition.progress.leader());
     }
 
     private static @Nullable LanePartition find(LaneAgent agent, long topicIdHigh, long topicIdLow, int number) {
@@ -131,20 +131,20 @@ public final class LaneView {
     }
 
     private static ReplicaView view(LanePartition partition) {
-        PartitionLeader leader = partition.leader;
-        PartitionState state = leader == null ? partition.state : leader.state();
+        PartitionLeader leader = partition.progress.leader();
+        PartitionState state = leader == null ? partition.progress.state() : leader.state();
         return new ReplicaView(
                 partition.id.topicId(),
                 partition.id.partition(),
-                partition.role.name(),
-                partition.leaderEpoch(),
+                partition.progress.role().name(),
+                partition.progress.leaderEpoch(),
                 state == null ? -1 : state.partitionEpoch(),
                 leader == null ? -1 : leader.epochStartOffset(),
-                partition.self.incarnation(),
-                partition.highWatermark,
+                partition.append.self().incarnation(),
+                partition.progress.highWatermark(),
                 partition.log.logStartOffset(),
                 partition.log.logEndOffset(),
-                partition.failed,
+                partition.append.hasFailed(),
                 leader != null && leader.isProposalInFlight(),
                 leader == null ? -1 : leader.endOffsetForClients(),
                 partition.log);

@@ -4,6 +4,7 @@ import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.OffsetsResult.Found;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Schema;
 import java.util.function.Consumer;
@@ -11,10 +12,6 @@ import java.util.stream.Stream;
 
 /** Finds an offset by time or by leader epoch, or the replica lag. Owned by the progress stage. */
 final class OffsetLookup {
-    /** The result; each part is -1 if there is none. */
-    record Found(long offset, long timestamp, int epoch) {
-        static final Found NONE = new Found(-1, -1, -1);
-    }
 
     /** Takes back a request that was parked for a search. Called between events. */
     interface Requests {
@@ -36,23 +33,25 @@ final class OffsetLookup {
     /** Sets the event's result or error, or parks its request. */
     void find(ReplicationEvent event, LanePartition partition, PartitionState state) {
         Log log = partition.log;
-        event.found = Found.NONE;
-        if (event.findTimestamp >= 0 && event.findEpoch >= 0) {
+        long findTimestamp = event.offsets.findTimestamp();
+        int findEpoch = event.offsets.findEpoch();
+        if (findTimestamp >= 0 && findEpoch >= 0) {
             event.fail(ErrorCode.INVALID_REQUEST, null);
-        } else if (event.findEpoch >= 0) {
-            EpochEnd end = log.endOffsetForEpoch(event.findEpoch);
-            event.found = new Found(end.endOffset(), -1, end.epoch());
-        } else if (event.findTimestamp == Schema.FIND_REPLICA_LAG) {
-            event.found = new Found(replicaLag(partition, state), -1, -1);
-        } else if (event.findTimestamp >= 0 || event.findTimestamp == Schema.FIND_MAX_TIMESTAMP) {
+        } else if (findEpoch >= 0) {
+            EpochEnd end = log.endOffsetForEpoch(findEpoch);
+            event.offsetsResult.lookedUp(new Found(end.endOffset(), -1, end.epoch()));
+        } else if (findTimestamp == Schema.FIND_REPLICA_LAG) {
+            event.offsetsResult.lookedUp(new Found(replicaLag(partition, state), -1, -1));
+        } else if (findTimestamp >= 0 || findTimestamp == Schema.FIND_MAX_TIMESTAMP) {
             findByTime(event, partition);
         }
     }
 
     private void findByTime(ReplicationEvent event, LanePartition partition) {
-        InboundConnection source = event.source;
-        if (event.lookup != null && event.lookup.isCurrent()) {
-            event.lookup.complete(event);
+        InboundConnection source = event.source();
+        OffsetsRequest.Search finished = event.offsets.search();
+        if (finished != null && finished.isCurrent()) {
+            finished.complete(event);
         } else if (source != null) {
 
             String rejection = loads.rejectLoad(source);
@@ -62,7 +61,7 @@ final class OffsetLookup {
             }
             TimeLookup lookup = new TimeLookup(requests, source, partition, event);
             lookup.park();
-            event.replied = true;
+            event.markReplied();
             loads.submit(LoadScheduler.Kind.CLIENT, source.connection(), lookup, lookup);
         }
     }

@@ -1,16 +1,18 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.wire.ErrorCode;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's produce requests that wait for the high watermark, ordered by end offset. A ring buffer of primitives.
+ * A partition's produce requests that wait for the high watermark, ordered by end offset. A ring buffer in arrays.
  * Owned by the completion stage.
  */
 final class PendingReplies {
     private static final int CAPACITY_MIN = 16;
 
     private @Nullable InboundConnection[] sources = new @Nullable InboundConnection[0];
+    private ErrorCode[] outcomes = new ErrorCode[0];
     private long[] correlationIds = new long[0];
     private long[] baseOffsets = new long[0];
     private long[] nextOffsets = new long[0];
@@ -19,6 +21,34 @@ final class PendingReplies {
     private long[] appendTimesMs = new long[0];
     private int head;
     private int size;
+    private boolean isListed;
+    private boolean isDue;
+
+    /** Returns whether the stage lists the partition among those with waiting requests. */
+    boolean isListed() {
+        return isListed;
+    }
+
+    void markListed() {
+        isListed = true;
+    }
+
+    void markUnlisted() {
+        isListed = false;
+    }
+
+    /** Returns whether the stage has yet to look at a higher high watermark. */
+    boolean isDue() {
+        return isDue;
+    }
+
+    void markDue() {
+        isDue = true;
+    }
+
+    void markChecked() {
+        isDue = false;
+    }
 
     int size() {
         return size;
@@ -29,25 +59,26 @@ final class PendingReplies {
      *
      * @return the slots by which a full queue grew
      */
-    int add(InboundConnection source, ReplicationEvent request) {
+    int add(InboundConnection source, long correlationId, long receivedNs, long deadlineNs, Acknowledgement reply) {
         int grownSlots = 0;
         if (size == sources.length) {
             grownSlots = size;
             grow();
         }
         int index = size;
-        while (index > 0 && nextOffsets[slot(index - 1)] > request.nextOffset) {
+        while (index > 0 && nextOffsets[slot(index - 1)] > reply.nextOffset()) {
             copy(slot(index - 1), slot(index));
             index--;
         }
         int slot = slot(index);
         sources[slot] = source;
-        correlationIds[slot] = request.correlationId;
-        baseOffsets[slot] = request.baseOffset;
-        nextOffsets[slot] = request.nextOffset;
-        deadlinesNs[slot] = request.deadlineNs;
-        receivedTimesNs[slot] = request.receivedNs;
-        appendTimesMs[slot] = request.appendTimeMs;
+        correlationIds[slot] = correlationId;
+        outcomes[slot] = reply.outcome();
+        baseOffsets[slot] = reply.baseOffset();
+        nextOffsets[slot] = reply.nextOffset();
+        deadlinesNs[slot] = deadlineNs;
+        receivedTimesNs[slot] = receivedNs;
+        appendTimesMs[slot] = reply.appendTimeMs();
         size++;
         return grownSlots;
     }
@@ -79,6 +110,10 @@ final class PendingReplies {
 
     long correlationId(int index) {
         return correlationIds[slot(index)];
+    }
+
+    ErrorCode outcome(int index) {
+        return outcomes[slot(index)];
     }
 
     long baseOffset(int index) {
@@ -122,6 +157,7 @@ final class PendingReplies {
     private void copy(int from, int to) {
         sources[to] = sources[from];
         correlationIds[to] = correlationIds[from];
+        outcomes[to] = outcomes[from];
         baseOffsets[to] = baseOffsets[from];
         nextOffsets[to] = nextOffsets[from];
         deadlinesNs[to] = deadlinesNs[from];
@@ -144,6 +180,7 @@ final class PendingReplies {
 
     private void resizeValues(int capacity) {
         correlationIds = Arrays.copyOf(correlationIds, capacity);
+        outcomes = Arrays.copyOf(outcomes, capacity);
         baseOffsets = Arrays.copyOf(baseOffsets, capacity);
         nextOffsets = Arrays.copyOf(nextOffsets, capacity);
         deadlinesNs = Arrays.copyOf(deadlinesNs, capacity);

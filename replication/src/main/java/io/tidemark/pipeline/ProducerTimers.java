@@ -62,7 +62,7 @@ final class ProducerTimers {
 
     private void check(LanePartition partition) {
         TransactionTable table = partition.handle.producers().transactions();
-        long ageNs = partition.leader == null || !table.hasOpen()
+        long ageNs = partition.progress.leader() == null || !table.hasOpen()
                 ? 0
                 : table.checkOpen(nowNs, open -> service.onLongTransaction(partition.id, open));
         partition.handle.gauge().oldestTransactionNs(ageNs);
@@ -73,8 +73,8 @@ final class ProducerTimers {
 
     /** Retention need not wait for the marker of a decided transaction, which full followers cannot commit (R34). */
     private void unpin(LanePartition partition) {
-        long belowOffset = Math.min(partition.handle.gauge().pinnedBelow(), partition.highWatermark);
-        if (belowOffset < 0 || partition.failed) {
+        long belowOffset = Math.min(partition.handle.gauge().pinnedBelow(), partition.progress.highWatermark());
+        if (belowOffset < 0 || partition.append.hasFailed()) {
             return;
         }
         TransactionTable table = partition.handle.producers().transactions();

@@ -25,7 +25,7 @@ final class ProducersReplies {
     private ProducersReplies() {}
 
     static void send(InboundConnection source, long correlationId, @Nullable LanePartition partition) {
-        if (partition == null || partition.leader == null || !source.hasRoom()) {
+        if (partition == null || partition.progress.leader() == null || !source.hasRoom()) {
             reject(source, correlationId, source.hasRoom() ? ErrorCode.NOT_LEADER : ErrorCode.BACK_PRESSURE);
         } else {
             send(source, correlationId, ErrorCode.NONE, rowsOf(partition.handle.producers()));

@@ -65,7 +65,7 @@ final class ProgressStage {
 
     void onEvent(ReplicationEvent event, long eventNowNs) {
         nowNs = eventNowNs;
-        switch (event.type) {
+        switch (event.type()) {
             case PRODUCE -> onProduce(event);
             case FETCH -> onFetch(event);
             case CONSUME -> onConsume(event);
@@ -78,13 +78,14 @@ final class ProgressStage {
             case FLUSHED -> onFlushed(event);
             case BROKERS -> onBrokers(event);
             case PEER_DEAD -> onPeerDead(event);
-            case REGISTERED -> onRegistered(event);
+            case REGISTERED -> fetcher.onRegistered(event.command.self(), event.command.clusterId());
             case PARTITION_FAILED -> onPartitionFailed(event);
             case HANDOVER -> onHandover(event);
             case FENCE -> onFence();
             case RELEASE -> {
-                if (event.partition != null) {
-                    fence(event.partition);
+                LanePartition released = event.partition();
+                if (released != null) {
+                    fence(released);
                 }
             }
             case NONE, LOG_WORK, LOG_CORRUPT, REPLY -> {
@@ -108,16 +109,12 @@ final class ProgressStage {
         consumes.serve();
         for (int i = 0; i < changed.size(); i++) {
             LanePartition partition = changed.get(i);
-            partition.gaugeQueued = false;
-            partition.handle.gauge().stableOffset(partition.served.stableOffset(partition.highWatermark));
-            partition
-                    .handle
-                    .gauge()
-                    .publish(
-                            partition.role,
-                            partition.leaderEpoch(),
-                            partition.highWatermark,
-                            partition.log.logEndOffset());
+            ProgressState progress = partition.progress;
+            progress.markPublished();
+            PartitionGauge gauge = partition.handle.gauge();
+            gauge.stableOffset(partition.served.stableOffset(progress.highWatermark()));
+            gauge.publish(
+                    progress.role(), progress.leaderEpoch(), progress.highWatermark(), partition.log.logEndOffset());
         }
         changed.clear();
         unreplicated.flush();
@@ -135,7 +132,7 @@ final class ProgressStage {
         int work = fetches.onTime(nowNs) + consumes.onTime(nowNs);
         if (nowNs >= nextTickNs) {
             for (int i = 0; i < leading.size(); i++) {
-                PartitionLeader leader = leading.get(i).leader;
+                PartitionLeader leader = leading.get(i).progress.leader();
                 if (leader != null) {
                     leader.tick(nowNs);
                     if (leading.get(i).served.advanceTombstoneLimit(leader.state())) {
@@ -155,17 +152,19 @@ final class ProgressStage {
     }
 
     private void onProduce(ReplicationEvent event) {
-        LanePartition partition = event.partition;
-        if (partition == null || !event.appended) {
+        LanePartition partition = event.partition();
+        if (partition == null || !event.appendResult.hasGrown()) {
             return;
         }
-        PartitionLeader leader = partition.leader;
+        PartitionLeader leader = partition.progress.leader();
         if (leader != null) {
-            leader.onLogEnd(event.nextOffset, partition.log.logStartOffset(), nowNs);
+            long nextOffset = event.appendResult.nextOffset();
+            InboundConnection source = event.source();
+            leader.onLogEnd(nextOffset, partition.log.logStartOffset(), nowNs);
             fetches.onAppended(partition.served);
-            if (event.acks != AcksCode.ALL && event.source != null) {
-                leader.onAcceptedEarly(event.nextOffset);
-                if (fetches.applyBackPressure(partition.served, event.length, event.source, nowNs)) {
+            if (event.produce.acks() != AcksCode.ALL && source != null) {
+                leader.onAcceptedEarly(nextOffset);
+                if (fetches.applyBackPressure(partition.served, event.produce.length(), source, nowNs)) {
                     LaneCounters.add(context.counters().producerPauses(), 1);
                 }
             }
@@ -174,104 +173,100 @@ final class ProgressStage {
     }
 
     private void onHandover(ReplicationEvent event) {
-        HandoverRequest request = event.handover;
-        if (request != null) {
-            LanePartition partition = partitions.get(request.id);
-            request.handle(partition == null ? null : partition.leader, nowNs);
-        }
+        HandoverRequest request = event.command.handover();
+        LanePartition partition = partitions.get(request.id);
+        request.handle(partition == null ? null : partition.progress.leader(), nowNs);
     }
 
     private void onFetch(ReplicationEvent event) {
-        InboundConnection source = event.source;
+        InboundConnection source = event.source();
         FetchSession session = source == null ? null : source.session();
-        if (session != null && event.fetchRequest != null) {
-            fetches.onRequest(session, event.fetchRequest, nowNs);
-            event.replied = true;
+        if (session != null) {
+            fetches.onRequest(session, event.read.fetch(), nowNs);
+            event.markReplied();
         }
     }
 
     private void onConsume(ReplicationEvent event) {
-        InboundConnection source = event.source;
-        if (source != null && event.consumeRequest != null) {
-            event.replied = true;
-            consumes.onRequest(source, event.consumeRequest, nowNs);
+        InboundConnection source = event.source();
+        if (source != null) {
+            event.markReplied();
+            consumes.onRequest(source, event.read.consume(), nowNs);
         }
     }
 
     private void onOffsets(ReplicationEvent event) {
-        LanePartition partition = event.partition;
+        LanePartition partition = event.partition();
         if (partition == null) {
             event.fail(ErrorCode.UNKNOWN_TOPIC, null);
             return;
         }
-        PartitionLeader leader = partition.leader;
-        int epoch = partition.leaderEpoch();
-        if (event.leaderEpoch != ANY_EPOCH && event.leaderEpoch > epoch) {
+        PartitionLeader leader = partition.progress.leader();
+        int epoch = partition.progress.leaderEpoch();
+        int requested = event.offsets.leaderEpoch();
+        if (requested != ANY_EPOCH && requested > epoch) {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (leader == null) {
             event.fail(ErrorCode.NOT_LEADER, null);
-        } else if (event.leaderEpoch != ANY_EPOCH && event.leaderEpoch < epoch) {
+        } else if (requested != ANY_EPOCH && requested < epoch) {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (leader.endOffsetForClients() == PartitionLeader.NO_OFFSET
-                || context.lease().isLapsed(partition.self.incarnation())) {
+                || context.lease().isLapsed(partition.append.self().incarnation())) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else {
-            event.baseOffset = partition.log.logStartOffset();
-            event.nextOffset = leader.endOffsetForClients();
+            event.offsetsResult.accepted(partition.log.logStartOffset(), leader.endOffsetForClients(), epoch);
             offsetLookup.find(event, partition, leader.state());
-            event.leaderEpoch = epoch;
         }
     }
 
     private void onReplicaData(ReplicationEvent event) {
-        LanePartition partition = event.partition;
-        PartitionFollower follower = partition == null ? null : partition.follower;
+        LanePartition partition = event.partition();
+        PartitionFollower follower = partition == null ? null : partition.progress.follower();
         if (partition == null || follower == null) {
             return;
         }
-        if (event.appended) {
+        if (event.appendResult.hasGrown()) {
             follower.onAppended(partition.log.logEndOffset());
         }
-        if (event.code == ErrorCode.NONE) {
-            partition.highWatermark =
-                    follower.onLeaderHighWatermark(event.highWatermark, partition.log.logStartOffset());
-            RecordDeletion.follow(partition, event.logStartOffset);
-            partition
-                    .followed
-                    .reads()
-                    .onReply(partition.highWatermark, event.highWatermark, event.logStartOffset, nowNs);
+        if (!event.hasFailed()) {
+            FetchReply reply = event.fetchReply;
+            long highWatermark = follower.onLeaderHighWatermark(reply.highWatermark(), partition.log.logStartOffset());
+            partition.progress.moveHighWatermark(highWatermark);
+            RecordDeletion.follow(partition, reply.logStartOffset());
+            partition.followed.reads().onReply(highWatermark, reply.highWatermark(), reply.logStartOffset(), nowNs);
             consumes.onHighWatermark(partition.served);
         }
         markChanged(partition);
     }
 
     private void onReplicaTruncated(ReplicationEvent event) {
-        LanePartition partition = event.partition;
-        PartitionFollower follower = partition == null ? null : partition.follower;
-        if (partition != null && follower != null && event.code == ErrorCode.NONE) {
+        LanePartition partition = event.partition();
+        PartitionFollower follower = partition == null ? null : partition.progress.follower();
+        if (partition != null && follower != null && !event.hasFailed()) {
             follower.onTruncated(partition.log.logStartOffset(), partition.log.logEndOffset());
             partition.served.onTruncated();
             partition.followed.reads().reset();
-            partition.highWatermark = follower.highWatermark();
+            partition.progress.moveHighWatermark(follower.highWatermark());
             markChanged(partition);
         }
     }
 
     private void onState(ReplicationEvent event) {
-        LanePartition partition = event.partition;
-        PartitionState state = event.state;
-        if (partition == null || state == null || !event.stateChanged) {
+        LanePartition partition = event.partition();
+        PartitionState state = event.stateChange.state();
+        if (partition == null || state == null) {
             return;
         }
-        PartitionState before = partition.state;
-        partition.state = state;
-        partition.followed.reads().setInSync(state.isInIsr(partition.self.broker(), partition.self.incarnation()));
+        PartitionState before = partition.progress.state();
+        partition.progress.apply(state);
+        Replica self = partition.append.self();
+        partition.followed.reads().setInSync(state.isInIsr(self.broker(), self.incarnation()));
         markChanged(partition);
-        if (event.roleChanged) {
-            beginRole(partition, event.role, state);
+        if (event.stateChange.isNewRole()) {
+            beginRole(partition, event.stateChange.role(), state);
             return;
         }
-        PartitionLeader leader = partition.leader;
+        PartitionLeader leader = partition.progress.leader();
         if (leader != null && before != null) {
             int change = state.isr().size() - before.isr().size();
             LaneCounters.add(context.counters().isrGrows(), change > 0 ? 1 : 0);
@@ -285,31 +280,31 @@ final class ProgressStage {
 
     private void beginRole(LanePartition partition, PartitionRole role, PartitionState state) {
         unreplicated.onNextEpoch(partition, state);
-        long acceptedEnd = partition.leader == null ? 0 : partition.leader.acceptedEnd();
+        PartitionLeader previous = partition.progress.leader();
+        long acceptedEnd = previous == null ? 0 : previous.acceptedEnd();
         endRole(partition);
         Log log = partition.log;
-        partition.role = role;
+
         if (role == PartitionRole.LEADER) {
             PartitionLeader leader = new PartitionLeader(
                     partition.id, state.leader(), context.config().lag(), new Decisions(partition));
             leader.onBrokers(List.copyOf(lastSeen.values()), nowNs);
-            partition.leadingIndex = leading.size();
             leading.add(partition);
-            partition.leader = leader;
-            leader.begin(state, log.logStartOffset(), log.logEndOffset(), partition.highWatermark, nowNs);
+            partition.progress.lead(leader, leading.size() - 1);
+            leader.begin(state, log.logStartOffset(), log.logEndOffset(), partition.progress.highWatermark(), nowNs);
             leader.onAcceptedEarly(acceptedEnd);
             // A state can be older than the departure of an ISR member. The leader must see that departure too.
             leader.onBrokers(running, nowNs);
-            partition.highWatermark = leader.highWatermark();
+            partition.progress.moveHighWatermark(leader.highWatermark());
             partition.served.lead(leader, state.leaderEpoch());
         } else {
             partition.served.resign(state.leaderEpoch());
         }
         if (role == PartitionRole.FOLLOWER) {
             PartitionFollower follower = new PartitionFollower(partition.id);
-            follower.begin(state, log.logStartOffset(), log.logEndOffset(), partition.highWatermark);
-            partition.follower = follower;
-            partition.highWatermark = follower.highWatermark();
+            follower.begin(state, log.logStartOffset(), log.logEndOffset(), partition.progress.highWatermark());
+            partition.progress.follow(follower);
+            partition.progress.moveHighWatermark(follower.highWatermark());
             partition.followed.setDurability(state.durability());
             partition.followed.reads().reset();
             partition.served.follow(partition.followed);
@@ -322,24 +317,24 @@ final class ProgressStage {
     }
 
     private void endRole(LanePartition partition) {
-        if (partition.leader != null) {
-            partition.leader = null;
+        if (partition.progress.leader() != null) {
+
             // Swap with the last entry to remove in constant time.
             LanePartition last = leading.remove(leading.size() - 1);
             if (last != partition) {
-                leading.set(partition.leadingIndex, last);
-                last.leadingIndex = partition.leadingIndex;
+                int index = partition.progress.leadingIndex();
+                leading.set(index, last);
+                last.progress.moveToIndex(index);
             }
         }
-        partition.follower = null;
-        partition.role = PartitionRole.NONE;
+        partition.progress.endRole();
     }
 
     private void onFlushed(ReplicationEvent event) {
-        LanePartition partition = event.partition;
+        LanePartition partition = event.partition();
         if (partition != null) {
-            partition.flushQueued = false;
-            if (event.cause == null) {
+            partition.progress.endFlush();
+            if (event.command.cause() == null) {
                 fetcher.onFlushed(partition.followed);
                 markChanged(partition);
             }
@@ -351,35 +346,33 @@ final class ProgressStage {
      * the current flushed offset, and a paused follower always requests an fsync, whose completion resumes it.
      */
     private void fsyncIfRequired(LanePartition partition) {
-        PartitionState state = partition.state;
-        if (state == null || !state.durability().requiresFsync() || partition.role == PartitionRole.NONE) {
+        PartitionState state = partition.progress.state();
+        if (state == null || !state.durability().requiresFsync() || partition.progress.role() == PartitionRole.NONE) {
             return;
         }
         long flushedOffset = partition.log.flushedOffset();
-        PartitionLeader leader = partition.leader;
+        PartitionLeader leader = partition.progress.leader();
         if (leader != null) {
             leader.onFlushed(flushedOffset);
         }
-        if (!partition.flushQueued && (flushedOffset < partition.log.logEndOffset() || partition.followed.isHeld())) {
+        if (!partition.progress.isFlushing()
+                && (flushedOffset < partition.log.logEndOffset() || partition.followed.isHeld())) {
             syncs.add(partition);
-            partition.flushQueued = true;
+            partition.progress.beginFlush();
         }
     }
 
     private void onIsrResult(ReplicationEvent event) {
-        LanePartition partition = event.partition;
+        LanePartition partition = event.partition();
         onState(event);
-        PartitionLeader leader = partition == null ? null : partition.leader;
-        if (leader != null && event.outcome == IsrOutcome.CONFLICT && event.proposed != null) {
-            leader.onIsrProposalFailed(event.proposed, nowNs);
+        PartitionLeader leader = partition == null ? null : partition.progress.leader();
+        if (leader != null && event.command.outcome() == IsrOutcome.CONFLICT) {
+            leader.onIsrProposalFailed(event.command.proposed(), nowNs);
         }
     }
 
     private void onBrokers(ReplicationEvent event) {
-        List<BrokerRegistration> live = event.brokers;
-        if (live == null) {
-            return;
-        }
+        List<BrokerRegistration> live = event.command.brokers();
         fetcher.onBrokers(live, nowNs);
         ArrayList<Replica> replicas = new ArrayList<>(live.size());
         for (BrokerRegistration registration : live) {
@@ -391,7 +384,7 @@ final class ProgressStage {
         }
         running = List.copyOf(replicas);
         for (int i = 0; i < leading.size(); i++) {
-            PartitionLeader leader = leading.get(i).leader;
+            PartitionLeader leader = leading.get(i).progress.leader();
             if (leader != null) {
                 leader.onBrokers(running, nowNs);
                 for (BrokerRegistration registration : live) {
@@ -405,32 +398,23 @@ final class ProgressStage {
     }
 
     private void onPeerDead(ReplicationEvent event) {
-        Replica dead = event.replica;
-        if (dead == null) {
-            return;
-        }
+        Replica dead = event.command.deadPeer();
         fetches.onPeerDead(dead.broker(), dead.incarnation());
         for (int i = 0; i < leading.size(); i++) {
-            PartitionLeader leader = leading.get(i).leader;
+            PartitionLeader leader = leading.get(i).progress.leader();
             if (leader != null) {
                 leader.onPeerDead(dead.broker(), dead.incarnation(), nowNs);
             }
         }
     }
 
-    private void onRegistered(ReplicationEvent event) {
-        if (event.replica != null && event.text != null) {
-            fetcher.onRegistered(event.replica, event.text);
-        }
-    }
-
     private void onPartitionFailed(ReplicationEvent event) {
-        LanePartition partition = event.partition;
-        Throwable cause = event.cause;
+        LanePartition partition = event.partition();
+        Throwable cause = event.command.cause();
         if (partition == null || cause == null) {
             return;
         }
-        int epoch = partition.leaderEpoch();
+        int epoch = partition.progress.leaderEpoch();
         endRole(partition);
         partition.served.resign(epoch);
         fetcher.onLogFailed(partition.followed);
@@ -451,7 +435,7 @@ final class ProgressStage {
 
     private void fence(LanePartition partition) {
         endRole(partition);
-        partition.state = null;
+        partition.progress.forgetState();
         partition.served.resign(-1);
         fetcher.unfollow(partition.followed);
         fetches.onRoleChanged(partition.served, nowNs);
@@ -460,9 +444,9 @@ final class ProgressStage {
     }
 
     private void markChanged(LanePartition partition) {
-        if (!partition.gaugeQueued) {
+        if (!partition.progress.isChanged()) {
             changed.add(partition);
-            partition.gaugeQueued = true;
+            partition.progress.markChanged();
         }
     }
 
@@ -475,7 +459,7 @@ final class ProgressStage {
 
         @Override
         public boolean isIsrFrozen() {
-            return context.lease().isLapsed(partition.self.incarnation());
+            return context.lease().isLapsed(partition.append.self().incarnation());
         }
 
         @Override
@@ -485,13 +469,13 @@ final class ProgressStage {
 
         @Override
         public void highWatermarkAdvanced(long highWatermark) {
-            partition.highWatermark = highWatermark;
+            partition.progress.moveHighWatermark(highWatermark);
             fetches.onOffsetUpdate(partition.served);
             consumes.onHighWatermark(partition.served);
             markChanged(partition);
-            if (!partition.advancedQueued) {
+            if (!partition.pending.isDue()) {
                 advanced.add(partition);
-                partition.advancedQueued = true;
+                partition.pending.markDue();
             }
         }
     }

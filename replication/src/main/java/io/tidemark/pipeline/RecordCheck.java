@@ -47,7 +47,8 @@ final class RecordCheck implements RecordSummaryHandler {
     boolean rejects(ReplicationEvent event, RecordBatch batch) {
         int bytes = batch.sizeInBytes();
         boolean isAboveLimit = bytes > rules.size().bytes();
-        if (isAboveLimit && (event.isConditional || bytes > rules.log().batchBytesMax())) {
+        if (isAboveLimit
+                && (event.produce.isConditional() || bytes > rules.log().batchBytesMax())) {
             return rejectSize(event, bytes);
         }
         batch.ensureValid();
@@ -67,7 +68,7 @@ final class RecordCheck implements RecordSummaryHandler {
                 hasInvalidTimestamp ? ErrorCode.INVALID_TIMESTAMP : ErrorCode.INVALID_REQUEST,
                 "nothing of the batch was stored: partition=" + partition.log.partition() + ", invalidRecords="
                         + invalidCount + ", firstIndex=" + first.index() + "; " + first.message());
-        event.bytes = RecordError.encode(errors);
+        event.appendResult.rejectedRecords(RecordError.encode(errors));
         return true;
     }
 

@@ -3,7 +3,6 @@ package io.tidemark.pipeline;
 import io.tidemark.fetch.FetchService;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.MessageWriter;
 
 /**
  * Raises log start offsets: on request at the leader, and from fetch replies at followers. Maintenance does the disk
@@ -15,31 +14,33 @@ final class RecordDeletion {
     private RecordDeletion() {}
 
     static void onRequest(ReplicationEvent event, FetchService fetches, LeaseRule lease) {
-        LanePartition partition = event.partition;
+        LanePartition partition = event.partition();
         if (partition == null) {
             event.fail(ErrorCode.UNKNOWN_TOPIC, null);
             return;
         }
         // Read first, so that followers are told of any log start that the client sees.
-        event.baseOffset = partition.log.logStartOffset();
-        if (event.code != ErrorCode.NONE || event.logStartOffset == 0) {
+        event.offsetsResult.startsAt(partition.log.logStartOffset());
+        long requested = event.offsets.deleteBefore();
+        if (event.hasFailed() || requested == 0) {
             return;
         }
-        PartitionLeader leader = partition.leader;
-        if (leader == null || !lease.isValid().test(partition.self.incarnation())) {
+        PartitionLeader leader = partition.progress.leader();
+        if (leader == null || !lease.isValid().test(partition.append.self().incarnation())) {
             event.fail(ErrorCode.NOT_LEADER, null);
             return;
         }
         long end = leader.endOffsetForClients();
         if (end == PartitionLeader.NO_OFFSET) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
-        } else if (event.logStartOffset < HIGH_WATERMARK || event.logStartOffset > end) {
+        } else if (requested < HIGH_WATERMARK || requested > end) {
             event.fail(
                     ErrorCode.OFFSET_OUT_OF_RANGE, "the offset must be between 0 and the end offset: endOffset=" + end);
         } else {
-            event.logStartOffset = event.logStartOffset == HIGH_WATERMARK ? end : event.logStartOffset;
-            partition.handle.gauge().deletingBefore(event.logStartOffset);
-            partition.log.scheduleDeleteBefore(event.logStartOffset);
+            long offset = requested == HIGH_WATERMARK ? end : requested;
+            event.offsetsResult.scheduledDeletion(offset);
+            partition.handle.gauge().deletingBefore(offset);
+            partition.log.scheduleDeleteBefore(offset);
             fetches.onOffsetUpdate(partition.served);
         }
     }
@@ -49,20 +50,6 @@ final class RecordDeletion {
             long offset = Math.min(leaderLogStartOffset, partition.log.logEndOffset());
             partition.handle.gauge().deletingBefore(offset);
             partition.log.scheduleDeleteBefore(offset);
-        }
-    }
-
-    static void reply(ReplicationEvent event, MessageWriter writer) {
-        InboundConnection source = event.source;
-        if (source != null) {
-            event.replied = true;
-            writer.deleteRecordsReply()
-                    .correlationId(event.correlationId)
-                    .code(event.code.code())
-                    .beforeOffset(event.logStartOffset)
-                    .logStartOffset(event.code == ErrorCode.NONE ? event.baseOffset : -1)
-                    .message(event.message == null ? event.code.text() : event.message);
-            source.send(writer.buffer(), 0, writer.length());
         }
     }
 }

@@ -7,16 +7,16 @@ import io.tidemark.wire.ErrorCode;
 record Rejections(CompletionStage completion, ConsumeService consumes) {
     /** Replies with the event's error, or INTERNAL, unless a stage has replied. */
     void reject(ReplicationEvent event) {
-        InboundConnection source = event.source;
-        if (source == null || event.replied) {
+        InboundConnection source = event.source();
+        if (source == null || event.isReplied()) {
             return;
         }
-        ErrorCode code = event.code == ErrorCode.NONE ? ErrorCode.INTERNAL : event.code;
-        switch (event.type) {
-            case PRODUCE, OFFSETS -> completion.reject(event, code, event.message);
+        ErrorCode code = event.hasFailed() ? event.code() : ErrorCode.INTERNAL;
+        switch (event.type()) {
+            case PRODUCE, OFFSETS -> completion.reject(event, code, event.message());
             case CONSUME -> {
-                event.replied = true;
-                consumes.reject(source, event.correlationId, code);
+                event.markReplied();
+                consumes.reject(source, event.correlationId(), code);
             }
             default -> source.closeAfterReply();
         }

@@ -34,50 +34,43 @@ final class ReplicaEvents implements ReplicaSink {
             long highWatermark,
             long logStartOffset) {
         ReplicationEvent event = replicaSlot(EventType.REPLICA_DATA, partition);
-        event.buffer = buffer;
-        event.index = index;
-        event.length = length;
-        event.highWatermark = highWatermark;
-        event.logStartOffset = logStartOffset;
+        event.fetchReply.fillData(buffer, index, length, highWatermark, logStartOffset);
         return runReplica(event);
     }
 
     @Override
     public boolean onDiverged(FollowedPartition partition, int epoch, long endOffset) {
         ReplicationEvent event = replicaSlot(EventType.REPLICA_DIVERGED, partition);
-        event.divergingEpoch = epoch;
-        event.divergingEndOffset = endOffset;
+        event.fetchReply.fillDivergence(epoch, endOffset);
         return runReplica(event);
     }
 
     @Override
     public boolean onOutOfRange(FollowedPartition partition, long leaderLogStartOffset) {
         ReplicationEvent event = replicaSlot(EventType.REPLICA_RESTART, partition);
-        event.logStartOffset = leaderLogStartOffset;
+        event.fetchReply.fillRestart(leaderLogStartOffset);
         return runReplica(event);
     }
 
     @Override
     public void onOffsetUpdate(FollowedPartition partition, long highWatermark, long logStartOffset) {
         ReplicationEvent event = replicaSlot(EventType.REPLICA_OFFSETS, partition);
-        event.highWatermark = highWatermark;
-        event.logStartOffset = logStartOffset;
+        event.fetchReply.fillOffsets(highWatermark, logStartOffset);
         runReplica(event);
     }
 
     private ReplicationEvent replicaSlot(EventType type, FollowedPartition partition) {
         ReplicationEvent event = socketRing.nextSlot();
-        event.type = type;
-        event.partition = (LanePartition) partition.owner();
+        event.begin(type, (LanePartition) partition.owner());
         return event;
     }
 
     private boolean runReplica(ReplicationEvent event) {
         lane.runSocketEvent();
-        boolean ok = event.code == ErrorCode.NONE && lane.fenceCause() == null;
-        LanePartition partition = event.partition;
-        if (partition != null && event.code == ErrorCode.CORRUPT_BATCH) {
-            logCorruptReply(partition, event.message);
+        boolean ok = !event.hasFailed() && lane.fenceCause() == null;
+        LanePartition partition = event.partition();
+        if (partition != null && event.code() == ErrorCode.CORRUPT_BATCH) {
+            logCorruptReply(partition, event.message());
         }
         event.clear();
         return ok;
@@ -85,11 +78,12 @@ final class ReplicaEvents implements ReplicaSink {
 
     /** Logs only when the count doubles, because the fetch is retried ten times a second. */
     private static void logCorruptReply(LanePartition partition, @Nullable String message) {
-        if (Integer.bitCount(++partition.corruptReplies) == 1) {
+        int times = partition.faults.countCorruptReply();
+        if (Integer.bitCount(times) == 1) {
             LOG.warn(
                     "Retrying the fetch of {}: the leader sent an invalid batch: times={}, {}",
                     partition.log.partition(),
-                    partition.corruptReplies,
+                    times,
                     LogText.escape(message));
         }
     }

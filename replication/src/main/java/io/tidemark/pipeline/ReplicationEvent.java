@@ -1,194 +1,142 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.Log;
-import io.tidemark.log.TransactionMarker;
-import io.tidemark.partition.PartitionId;
-import io.tidemark.partition.PartitionState;
-import io.tidemark.partition.Replica;
 import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.sbe.ConsumeRequestDecoder;
-import io.tidemark.wire.sbe.FetchRequestDecoder;
-import java.util.List;
-import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A slot of one of the lane's rings. Its producer sets the first group of fields and owns it until it is published;
- * each stage then sets results for the stages after it.
+ * A slot of one of the lane's rings. It has a small header and preallocated parts. An {@link EventType} names the parts
+ * that it uses, and the other parts stay empty.
+ *
+ * <p>The publisher begins the event and fills one input part. The stages only read the input parts. Each result part
+ * is written by one stage, for the stages after it. Any stage may {@link #fail} the event. The lane clears it after the
+ * last stage.
  */
 final class ReplicationEvent {
-    EventType type = EventType.NONE;
-    /** The slot's position in the ring while {@link LaneProxy} fills it. */
-    long sequence;
-    /** The event's partition; found by the append stage for ring events. */
-    @Nullable
-    LanePartition partition;
+    // The input parts.
+    final ProduceRequest produce = new ProduceRequest();
+    final ReadRequest read = new ReadRequest();
+    final OffsetsRequest offsets = new OffsetsRequest();
+    final FetchReply fetchReply = new FetchReply();
+    final Command command = new Command();
 
-    @Nullable
-    InboundConnection source;
+    // The results of the append stage.
+    final AppendResult appendResult = new AppendResult();
+    final StateChange stateChange = new StateChange();
 
-    /** The request of an embedded client, which the lane decodes into this event before the first stage. */
-    @Nullable
-    LocalMessage localRequest;
+    // The result of the progress stage.
+    final OffsetsResult offsetsResult = new OffsetsResult();
 
-    long correlationId;
-    /** The request's leader epoch, or -1 for any. */
-    int leaderEpoch;
+    private EventType type = EventType.NONE;
+    private @Nullable LanePartition partition;
+    private @Nullable LocalMessage localRequest;
+    private @Nullable InboundConnection source;
+    private long correlationId;
+    private ErrorCode code = ErrorCode.NONE;
+    private @Nullable String message;
+    private boolean isReplied;
 
-    int acks;
-    long receivedNs;
-    long deadlineNs;
-
-    /** The time that an offsets request looks up; negative for none. */
-    long findTimestamp;
-
-    /** The leader epoch whose end an offsets request looks up; negative for none. */
-    int findEpoch;
-
-    /** The finished search of an offsets request that passes the stages for the second time. */
-    @Nullable
-    TimeLookup lookup;
-
-    /** Whether a produce request has the next two conditions, each of which may be -1 for none. */
-    boolean isConditional;
-
-    long expectedOffset;
-    int requiredEpoch;
-
-    /** The transaction that a produce request's batch belongs to; negative for none. */
-    int transactionNumber = -1;
-
-    /** The marker that a produce request has in place of a batch. */
-    @Nullable
-    TransactionMarker marker;
-    /** Holds the batches at {@link #index}; valid only during this event. */
-    @Nullable
-    DirectBuffer buffer;
-
-    int index;
-    int length;
-    /** This and the next three fields come from the leader's fetch reply. */
-    long highWatermark;
-
-    long logStartOffset;
-    int divergingEpoch;
-    long divergingEndOffset;
-
-    @Nullable
-    FetchRequestDecoder fetchRequest;
-
-    @Nullable
-    ConsumeRequestDecoder consumeRequest;
-
-    @Nullable
-    PartitionAssignment assignment;
-    /** The partition of an ISR result or a release. */
-    @Nullable
-    PartitionId partitionId;
-    /** The state for later stages to apply. */
-    @Nullable
-    PartitionState state;
-
-    @Nullable
-    PartitionState proposed;
-
-    @Nullable
-    IsrOutcome outcome;
-    /** All registered brokers. */
-    @Nullable
-    List<BrokerRegistration> brokers;
-    /** This broker, or a dead process. */
-    @Nullable
-    Replica replica;
-    /** The cluster id, or the reason for a fence. */
-    @Nullable
-    String text;
-    /** An encoded reply for {@link #connectionId}, or the record errors of a rejected batch. */
-    byte @Nullable [] bytes;
-
-    /** A log with work for its owner. */
-    @Nullable
-    Log log;
-    /** Runs after the partition is released. */
-    @Nullable
-    Runnable released;
-
-    @Nullable
-    HandoverRequest handover;
-
-    long connectionId;
-    /** Why a partition or an fsync failed. */
-    @Nullable
-    Throwable cause;
-
-    /** The result so far. The stages set this and the following fields. */
-    ErrorCode code = ErrorCode.NONE;
-    /** The message for the client, or null for the code's default. */
-    @Nullable
-    String message;
-    /** The appended batch's first offset, or the log start for an offsets request. */
-    long baseOffset;
-    /** The appended batch's end, or the end offset for an offsets request. */
-    long nextOffset;
-    /** The append time that the log gave the batch, or -1. */
-    long appendTimeMs = -1;
-
-    /** Set for a successful offsets request. */
-    OffsetLookup.Found found = OffsetLookup.Found.NONE;
-
-    PartitionRole role = PartitionRole.NONE;
-    /** Whether the log grew. */
-    boolean appended;
-    /** Whether the request has been replied to or parked. */
-    boolean replied;
-    /** Whether the role or its epoch changed. */
-    boolean roleChanged;
-    /** Whether the state is newer than the previous one. */
-    boolean stateChanged;
-
-    /** Resets the slot and drops its references. */
-    void clear() {
-        type = EventType.NONE;
-        partition = null;
-        source = null;
-        localRequest = null;
-        buffer = null;
-        fetchRequest = null;
-        consumeRequest = null;
-        lookup = null;
-        assignment = null;
-        partitionId = null;
-        state = null;
-        proposed = null;
-        outcome = null;
-        brokers = null;
-        replica = null;
-        text = null;
-        log = null;
-        released = null;
-        handover = null;
-        bytes = null;
-        cause = null;
-        code = ErrorCode.NONE;
-        message = null;
-        role = PartitionRole.NONE;
-        appended = false;
-        appendTimeMs = -1;
-        isConditional = false;
-        transactionNumber = -1;
-        marker = null;
-        replied = false;
-        roleChanged = false;
-        stateChanged = false;
+    /** Begins an event that needs no reply. */
+    void begin(EventType newType, @Nullable LanePartition target) {
+        type = newType;
+        partition = target;
     }
 
-    /** Sets the error unless one is already set. */
+    /** Begins the event of a request. {@code target} is null if the lane does not have the partition. */
+    void beginRequest(EventType newType, InboundConnection from, long id, @Nullable LanePartition target) {
+        begin(newType, target);
+        source = from;
+        correlationId = id;
+    }
+
+    /** Stores the request of an embedded client. The lane decodes it into this event before the first stage. */
+    void carry(LocalMessage request) {
+        localRequest = request;
+    }
+
+    /** Sets the partition of a command, which only the append stage can look up. Null means that it is gone. */
+    void resolve(@Nullable LanePartition found) {
+        partition = found;
+    }
+
+    /** Sets the error unless one is already set. A null message selects the code's default. */
     void fail(ErrorCode newCode, @Nullable String newMessage) {
         if (code == ErrorCode.NONE) {
             code = newCode;
             message = newMessage;
         }
+    }
+
+    /** Makes the remaining stages ignore the event. */
+    void drop() {
+        type = EventType.NONE;
+    }
+
+    /** Notes that the request has its reply, or that it waits elsewhere for one. */
+    void markReplied() {
+        isReplied = true;
+    }
+
+    /** Makes the slot equal to a new one. */
+    void clear() {
+        type = EventType.NONE;
+        partition = null;
+        localRequest = null;
+        source = null;
+        correlationId = 0;
+        code = ErrorCode.NONE;
+        message = null;
+        isReplied = false;
+        produce.clear();
+        read.clear();
+        offsets.clear();
+        fetchReply.clear();
+        command.clear();
+        appendResult.clear();
+        stateChange.clear();
+        offsetsResult.clear();
+    }
+
+    boolean hasFailed() {
+        return code != ErrorCode.NONE;
+    }
+
+    EventType type() {
+        return type;
+    }
+
+    @Nullable
+    LanePartition partition() {
+        return partition;
+    }
+
+    /** Returns null unless the request came from an embedded client. */
+    @Nullable
+    LocalMessage localRequest() {
+        return localRequest;
+    }
+
+    /** Returns the connection to reply on, or null if the event is not a request. */
+    @Nullable
+    InboundConnection source() {
+        return source;
+    }
+
+    long correlationId() {
+        return correlationId;
+    }
+
+    ErrorCode code() {
+        return code;
+    }
+
+    /** Returns the error's message for the client, or null for the code's default. */
+    @Nullable
+    String message() {
+        return message;
+    }
+
+    boolean isReplied() {
+        return isReplied;
     }
 }

@@ -1,15 +1,11 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.fetch.FetchService;
-import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.image.ClusterImage;
-import io.tidemark.log.LogFeature;
 import io.tidemark.log.TransactionMarker;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.TransactionTable;
 import io.tidemark.security.Principal;
-import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.transport.Frame;
@@ -17,12 +13,10 @@ import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.GroupsTopic;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
-import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.AdminRequestDecoder;
 import io.tidemark.wire.sbe.BarrierRequestDecoder;
@@ -31,9 +25,7 @@ import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import io.tidemark.wire.sbe.DeleteRecordsRequestDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
-import io.tidemark.wire.sbe.HelloDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
-import io.tidemark.wire.sbe.LoginRequestDecoder;
 import io.tidemark.wire.sbe.MarkerRequestDecoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
@@ -46,68 +38,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dispatches frames from accepted connections. Handles handshakes and metadata requests, turns partition requests into
- * events, and forwards the rest to the conductor. Owned by the lane.
+ * Dispatches frames from accepted connections. {@link #onFrame} has one case for each type of request. A case turns the
+ * request into an event, replies to it at once, or forwards it to the conductor. Owned by the lane.
  */
 final class RequestDispatcher {
-    /** Caps the timeout that a client requests. */
-    static final int PRODUCE_WAIT_MAX_MS = 300_000;
-
-    private static final long MILLISECOND_NS = 1_000_000L;
-    private static final int MARKER_WAIT_MS = 5_000;
     private static final int WRITER_BYTES_KEPT_MAX = 256 * 1024;
-
-    /** What the dispatcher asks its lane before it accepts a request. */
-    interface LaneStatus {
-        /** Returns the time of the current duty cycle. */
-        long nowNs();
-
-        /** Returns whether another request with acks ALL may wait for its commit. */
-        boolean hasRoomForPending();
-
-        /** Returns why the lane failed, or null if it has not. */
-        @Nullable
-        Throwable fenceCause();
-    }
 
     private final LaneStatus lane;
     private final LaneContext context;
     private final PartitionMap<LanePartition> partitions;
-    private final FetchService fetches;
+    private final Handshakes handshakes;
     private final BarrierService barriers;
     private final LaneService service;
-    private final Authentication authentication;
 
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private MessageWriter metadataWriter = new MessageWriter();
-    private @Nullable Replica self;
-    private String clusterId = "";
 
     RequestDispatcher(
             LaneStatus lane,
             LaneContext context,
             PartitionMap<LanePartition> partitions,
-            FetchService fetches,
+            Handshakes handshakes,
             BarrierService barriers,
             LaneService service) {
         this.lane = lane;
         this.context = context;
         this.partitions = partitions;
-        this.fetches = fetches;
+        this.handshakes = handshakes;
         this.barriers = barriers;
         this.service = service;
-        this.authentication = new Authentication(context.security());
-    }
-
-    void onRegistered(Replica newSelf, String newClusterId) {
-        self = newSelf;
-        clusterId = newClusterId;
-    }
-
-    /** Accepts only client handshakes until the next registration. */
-    void onFence() {
-        self = null;
     }
 
     /**
@@ -126,16 +86,8 @@ final class RequestDispatcher {
     void onFrame(InboundConnection source, Frame frame, ReplicationEvent event) {
         Role role = source.role();
         int template = frame.templateId();
-        if (role == null && template == LoginRequestDecoder.TEMPLATE_ID) {
-            authentication.onLogin(source, frame);
-            return;
-        }
         if (role == null) {
-            if (template != HelloDecoder.TEMPLATE_ID) {
-                throw new WireFormatException(
-                        "the first message of a connection must be a Hello: templateId=" + template);
-            }
-            onHello(source, frame, event);
+            handshakes.onFrame(source, frame, event);
             return;
         }
         if (!source.authorize(frame)) {
@@ -181,188 +133,55 @@ final class RequestDispatcher {
         WitnessReplyEncoder.UnheardEncoder group = writer.witnessReply()
                 .correlationId(request.correlationId())
                 .brokerId(request.brokerId())
-                .incarnation(self == null ? -1 : self.incarnation())
+                .incarnation(handshakes.incarnation())
                 .isDead((short) 0)
                 .unheardCount(unheard.size());
         unheard.forEach(process -> group.next().brokerId(process.broker()).incarnation(process.incarnation()));
         source.send(writer.buffer(), 0, writer.length());
     }
 
-    private void onHello(InboundConnection source, Frame frame, ReplicationEvent event) {
-        HelloDecoder hello = reader.hello(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        source.peerVersion(hello.actingVersion());
-        Role role = Role.of(hello.role());
-        int version = hello.protocolVersion();
-        int laneIndex = hello.lane();
-        int broker = hello.brokerId();
-        long incarnation = hello.incarnation();
-        String cluster = hello.clusterId();
-        if (role == Role.FOLLOWER && (broker < 0 || incarnation < 0)) {
-            throw new WireFormatException(
-                    "invalid follower: message=Hello, brokerId=" + broker + ", incarnation=" + incarnation);
-        }
-        if (!checkIdentity(source, role)) {
-            return;
-        }
-        ConnectionHandoff.Endpoint endpoint = context.handoff().endpoint(laneIndex);
-        if (endpoint != null && laneIndex != context.config().lane() && version == FrameDescriptor.PROTOCOL_VERSION) {
-            Principal principal = source.principal();
-            source.connection()
-                    .handOver(
-                            frame,
-                            endpoint.transport(),
-                            moved -> endpoint.acceptor().apply(moved).authenticatedAs(principal));
-            return;
-        }
-        ErrorCode code = ErrorCode.NONE;
-        String message = "";
-        if (version != FrameDescriptor.PROTOCOL_VERSION) {
-            code = ErrorCode.UNSUPPORTED_VERSION;
-            message = "protocolVersion=" + version + ", expected=" + FrameDescriptor.PROTOCOL_VERSION;
-        } else if (self == null && role != Role.CLIENT) {
-            code = ErrorCode.COORDINATION_LOST;
-            message = "the broker is not currently registered";
-        } else if (self != null && !cluster.equals(clusterId) && !(cluster.isEmpty() && role == Role.CLIENT)) {
-            code = ErrorCode.WRONG_CLUSTER;
-            message = "clusterId=" + cluster + ", expected=" + clusterId;
-        } else if (laneIndex != context.config().lane()) {
-            boolean isLane = laneIndex < context.handoff().lanes();
-            code = isLane ? ErrorCode.BROKER_CLOSING : ErrorCode.INVALID_REQUEST;
-            message = (isLane ? "the lane is not running: lane=" : "no such lane: lane=") + laneIndex + ", lanes="
-                    + context.handoff().lanes() + ", brokerId="
-                    + context.config().brokerId();
-        } else if (role == Role.FOLLOWER && lacksTransactions(source)) {
-            code = ErrorCode.UNSUPPORTED_VERSION;
-            message = "the leader's data uses a feature that the follower's release does not know: feature="
-                    + LogFeature.TRANSACTIONS.label() + ", follower=" + broker + "; upgrade the follower to release "
-                    + LogFeature.TRANSACTIONS.since() + " or a later one";
-        } else if (role == Role.FOLLOWER && lane.fenceCause() != null) {
-            code = ErrorCode.INTERNAL;
-            message = code.text();
-        } else if (!source.connection().admit(role != Role.CLIENT)) {
-            code = ErrorCode.BACK_PRESSURE;
-            message = "too many client connections; close clients, or raise max.connections or max.connections.per.ip";
-        } else if (restrict(source)) {
-            // The client needs its name for denials whose reply has no message.
-            message = source.principal().name();
-        }
-        replyToHello(source, code, message);
-        if (code != ErrorCode.NONE) {
-            return;
-        }
-        FetchSession session = role == Role.FOLLOWER ? fetches.open(source.connection(), broker, incarnation) : null;
-        source.onHandshake(role, broker, incarnation, session);
-        if (session != null && incarnation > 0) {
-            // A newer incarnation proves that the earlier process is dead.
-            event.type = EventType.PEER_DEAD;
-            event.replica = new Replica(broker, incarnation - 1);
-        }
-    }
-
-    /** Such a follower could later lead the partition, and would show aborted records and forget open transactions. */
-    private boolean lacksTransactions(InboundConnection follower) {
-        // All logs of a broker are in one data directory.
-        LanePartition any = follower.peerVersion() < TransactionRequest.SINCE_VERSION ? partitions.any() : null;
-        return any != null && any.log.producers().areTransactionsUsed();
-    }
-
-    /** Rejects a Hello without the required authentication, or with a role that its principal may not have. */
-    private boolean checkIdentity(InboundConnection source, Role role) {
-        String unauthenticated = authentication.identify(source);
-        if (unauthenticated != null) {
-            replyToHello(source, ErrorCode.AUTHENTICATION_FAILED, unauthenticated);
-            return false;
-        }
-        AccessControl access = context.security().access();
-        if (role != Role.CLIENT && !access.mayActAsBroker(source.principal())) {
-            replyToHello(
-                    source,
-                    ErrorCode.AUTHORIZATION_FAILED,
-                    access.denyBroker(source.principal(), source.connection().remoteAddress()));
-            return false;
-        }
-        return true;
-    }
-
-    /** Subjects the connection's requests to the authorizer. Returns false if they need no checks. */
-    private boolean restrict(InboundConnection source) {
-        if (source.connection().isInProcess() && source.connection().peerPrincipal() == null) {
-            return false;
-        }
-        Caller caller = context.security()
-                .access()
-                .caller(source.principal(), source.connection().remoteAddress());
-        if (caller != null) {
-            source.restrict(new RequestAuthorization(source, caller, partitions, reader, writer));
-        }
-        return caller != null;
-    }
-
-    /** Even a rejection names this incarnation, because a probe treats any other as evidence of an exit. */
-    private void replyToHello(InboundConnection source, ErrorCode code, String message) {
-        Replica known = self;
-        writer.helloReply()
-                .code(code.code())
-                .brokerId(context.config().brokerId())
-                .incarnation(known == null ? -1 : known.incarnation())
-                .batchBytesMax(context.config().batchBytesMax())
-                .clusterId(clusterId)
-                .message(message);
-        source.send(writer.buffer(), 0, writer.length());
-        if (code != ErrorCode.NONE) {
-            source.closeAfterReply();
-        }
-    }
-
     private void onProduce(InboundConnection source, Frame frame, ReplicationEvent event) {
         ProduceRequestDecoder request =
                 reader.produceRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        event.correlationId = request.correlationId();
-        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
-        event.leaderEpoch = request.leaderEpoch();
-        event.acks = request.acks();
-        event.transactionNumber = request.transactionNumber();
-        acceptProduce(source, frame, event, request.topicIdHigh(), request.timeoutMs());
+        LanePartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        event.beginRequest(EventType.PRODUCE, source, request.correlationId(), partition);
+        event.produce.fill(request, frame, lane.nowNs());
+        admitProduce(source, event, request.topicIdHigh());
     }
 
     private void onConditionalProduce(InboundConnection source, Frame frame, ReplicationEvent event) {
         ConditionalProduceRequestDecoder request =
                 reader.conditionalProduceRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        event.correlationId = request.correlationId();
-        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
-        event.leaderEpoch = request.leaderEpoch();
-        event.acks = AcksCode.ALL;
-        event.isConditional = true;
-        event.expectedOffset = request.expectedOffset();
-        event.requiredEpoch = request.requiredEpoch();
-        if (Math.min(event.expectedOffset, event.requiredEpoch) < AppendConditions.NONE) {
+        LanePartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        event.beginRequest(EventType.PRODUCE, source, request.correlationId(), partition);
+        event.produce.fill(request, frame, lane.nowNs());
+        if (Math.min(request.expectedOffset(), request.requiredEpoch()) < ProduceRequest.ANY) {
             event.fail(
                     ErrorCode.INVALID_REQUEST,
-                    "conditions must be -1 or more: expectedOffset=" + event.expectedOffset + ", requiredEpoch="
-                            + event.requiredEpoch);
+                    "conditions must be -1 or more: expectedOffset=" + request.expectedOffset() + ", requiredEpoch="
+                            + request.requiredEpoch());
         }
-        acceptProduce(source, frame, event, request.topicIdHigh(), request.timeoutMs());
+        admitProduce(source, event, request.topicIdHigh());
     }
 
     private void onMarker(InboundConnection source, Frame frame, ReplicationEvent event) {
         MarkerRequestDecoder request = reader.markerRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        event.correlationId = request.correlationId();
-        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
-        event.leaderEpoch = -1;
-        event.acks = AcksCode.ALL;
-        event.marker = new TransactionMarker(
+        LanePartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        TransactionMarker marker = new TransactionMarker(
                 request.producerId(),
                 request.producerEpoch(),
                 request.commits() == 1,
                 request.transactionNumber(),
                 request.hangingOffset());
+        event.beginRequest(EventType.PRODUCE, source, request.correlationId(), partition);
+        event.produce.fill(marker, frame, lane.nowNs());
         if (!TransactionTable.isTransactional(request.producerId())
                 || request.producerEpoch() < 0
                 || (request.hangingOffset() < 0 && request.transactionNumber() < 1)) {
-            event.fail(ErrorCode.INVALID_REQUEST, "the marker names no transaction: " + event.marker);
+            event.fail(ErrorCode.INVALID_REQUEST, "the marker names no transaction: " + marker);
         }
         // The groups topic takes markers too.
-        acceptProduce(source, frame, event, 0, MARKER_WAIT_MS);
+        admitProduce(source, event, 0);
     }
 
     private void onProducers(InboundConnection source, Frame frame) {
@@ -374,24 +193,17 @@ final class RequestDispatcher {
                 partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition()));
     }
 
-    private void acceptProduce(
-            InboundConnection source, Frame frame, ReplicationEvent event, long topicIdHigh, int timeoutMs) {
-        event.type = EventType.PRODUCE;
-        event.source = source;
-        int waitMs = Math.min(Math.max(0, timeoutMs), PRODUCE_WAIT_MAX_MS);
-        event.receivedNs = lane.nowNs();
-        event.deadlineNs = event.receivedNs + waitMs * MILLISECOND_NS;
-        event.buffer = frame.buffer();
-        event.index = frame.payloadIndex();
-        event.length = frame.payloadLength();
-        if (event.acks < AcksCode.ALL || event.acks > AcksCode.LEADER) {
-            event.fail(ErrorCode.INVALID_REQUEST, "acks must be -1, 0 or 1: acks=" + event.acks);
+    /** Fails the event if the request is invalid, or if the lane or the connection has too many pending requests. */
+    private void admitProduce(InboundConnection source, ReplicationEvent event, long topicIdHigh) {
+        int acks = event.produce.acks();
+        if (acks < AcksCode.ALL || acks > AcksCode.LEADER) {
+            event.fail(ErrorCode.INVALID_REQUEST, "acks must be -1, 0 or 1: acks=" + acks);
         } else if (topicIdHigh == GroupsTopic.ID_HIGH) {
             event.fail(ErrorCode.INVALID_REQUEST, "clients cannot write to the internal topic of consumer groups");
-        } else if (source.isOverfull() || (event.acks == AcksCode.ALL && !lane.hasRoomForPending())) {
+        } else if (source.isOverfull() || (acks == AcksCode.ALL && !lane.hasRoomForPending())) {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
-        } else if (event.acks == AcksCode.ALL) {
+        } else if (acks == AcksCode.ALL) {
             String rejection = source.rejectWait();
             if (rejection != null) {
                 LaneCounters.add(context.counters().backPressure(), 1);
@@ -404,7 +216,7 @@ final class RequestDispatcher {
         if (source.session() == null) {
             throw new WireFormatException("only a follower may fetch: role=" + source.role());
         }
-        if (lacksTransactions(source)) {
+        if (handshakes.lacksTransactions(source)) {
             // It connected before the first transaction. The reply to its next Hello gives the reason.
             source.closeAfterReply();
             return;
@@ -416,18 +228,16 @@ final class RequestDispatcher {
                         "negative partition: message=FetchRequest, partition=" + entry.partition());
             }
         }
-        event.fetchRequest = request.sbeRewind();
-        event.type = EventType.FETCH;
-        event.source = source;
+        event.read.fill(request.sbeRewind());
+        // The fetch session keeps the correlation id, and looks up the partitions.
+        event.beginRequest(EventType.FETCH, source, -1, null);
     }
 
     private void onConsume(InboundConnection source, Frame frame, ReplicationEvent event) {
         ConsumeRequestDecoder request =
                 reader.consumeRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        event.type = EventType.CONSUME;
-        event.source = source;
-        event.correlationId = request.correlationId();
-        event.consumeRequest = request;
+        event.beginRequest(EventType.CONSUME, source, request.correlationId(), null);
+        event.read.fill(request);
         if (source.isOverfull()) {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
@@ -437,13 +247,9 @@ final class RequestDispatcher {
     private void onOffsets(InboundConnection source, Frame frame, ReplicationEvent event) {
         OffsetsRequestDecoder request =
                 reader.offsetsRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        event.type = EventType.OFFSETS;
-        event.findTimestamp = request.findTimestamp();
-        event.findEpoch = request.findEpoch();
-        event.source = source;
-        event.correlationId = request.correlationId();
-        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
-        event.leaderEpoch = request.leaderEpoch();
+        LanePartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        event.beginRequest(EventType.OFFSETS, source, request.correlationId(), partition);
+        event.offsets.fillLookup(request.leaderEpoch(), request.findTimestamp(), request.findEpoch(), null);
     }
 
     private void onBarrier(InboundConnection source, Frame frame) {
@@ -484,17 +290,15 @@ final class RequestDispatcher {
     private void onDeleteRecords(InboundConnection source, Frame frame, ReplicationEvent event) {
         DeleteRecordsRequestDecoder request =
                 reader.deleteRecordsRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        event.type = EventType.DELETE_RECORDS;
-        event.source = source;
-        event.correlationId = request.correlationId();
-        event.logStartOffset = request.beforeOffset();
-        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        LanePartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        event.beginRequest(EventType.DELETE_RECORDS, source, request.correlationId(), partition);
+        event.offsets.fillDeletion(request.beforeOffset());
         if (request.topicIdHigh() == GroupsTopic.ID_HIGH) {
             event.fail(ErrorCode.INVALID_REQUEST, "the records of an internal topic cannot be deleted");
-        } else if (event.partition != null
+        } else if (partition != null
                 && context.image()
                         .get()
-                        .topic(event.partition.id.topicId())
+                        .topic(partition.id.topicId())
                         .filter(topic ->
                                 topic.config().isCompacted() && !topic.config().hasRetention())
                         .isPresent()) {

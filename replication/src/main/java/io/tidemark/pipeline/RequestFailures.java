@@ -26,8 +26,9 @@ final class RequestFailures {
         } else {
             event.fail(ErrorCode.INTERNAL, "the broker could not append the batch; see its log");
         }
-        if (event.source != null) {
-            log(event.source, cause);
+        InboundConnection source = event.source();
+        if (source != null) {
+            log(source, cause);
         }
     }
 

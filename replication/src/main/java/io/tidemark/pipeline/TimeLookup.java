@@ -8,7 +8,7 @@ import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
-import io.tidemark.pipeline.OffsetLookup.Found;
+import io.tidemark.pipeline.OffsetsResult.Found;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Schema;
 
@@ -16,7 +16,7 @@ import io.tidemark.wire.Schema;
  * Finds an offset by time on a loader thread, because the search may read any part of the log. The request then passes
  * the lane's stages again, which repeat its checks.
  */
-final class TimeLookup extends Load {
+final class TimeLookup extends Load implements OffsetsRequest.Search {
     /** The estimate for a lookup, on top of that for any load. */
     private static final int BYTES = 64;
 
@@ -38,11 +38,11 @@ final class TimeLookup extends Load {
         this.requests = requests;
         this.source = source;
         this.partition = partition;
-        correlationId = request.correlationId;
-        requestedEpoch = request.leaderEpoch;
-        timestamp = request.findTimestamp;
-        leaderEpoch = partition.leaderEpoch();
-        highWatermark = request.nextOffset;
+        correlationId = request.correlationId();
+        requestedEpoch = request.offsets.leaderEpoch();
+        timestamp = request.offsets.findTimestamp();
+        leaderEpoch = partition.progress.leaderEpoch();
+        highWatermark = request.offsetsResult.endOffset();
     }
 
     void park() {
@@ -75,37 +75,30 @@ final class TimeLookup extends Load {
     @Override
     protected void onDone() {
         source.onUnparked(BYTES);
-        requests.resume(this::toRequest);
+        requests.resume(this::fillRequest);
     }
 
     @Override
     protected void onAborted(ErrorCode code) {
-        ReplicationEvent request = toRequest(new ReplicationEvent());
+        ReplicationEvent request = new ReplicationEvent();
+        fillRequest(request);
         request.fail(code, null);
         requests.reject(request);
         source.onUnparked(BYTES);
     }
 
-    /** Fills an event with the original request, and returns it. */
-    ReplicationEvent toRequest(ReplicationEvent event) {
-        event.type = EventType.OFFSETS;
-        event.source = source;
-        event.partition = partition;
-        event.correlationId = correlationId;
-        event.leaderEpoch = requestedEpoch;
-        event.findTimestamp = timestamp;
-        event.findEpoch = -1;
-        event.lookup = this;
-        return event;
+    private void fillRequest(ReplicationEvent event) {
+        event.beginRequest(EventType.OFFSETS, source, correlationId, partition);
+        event.offsets.fillLookup(requestedEpoch, timestamp, -1, this);
     }
 
-    /** In another epoch, the log may have been truncated since the search. */
-    boolean isCurrent() {
-        return leaderEpoch == partition.leaderEpoch();
+    @Override
+    public boolean isCurrent() {
+        return leaderEpoch == partition.progress.leaderEpoch();
     }
 
-    /** Sets the event's result or error. */
-    void complete(ReplicationEvent event) {
+    @Override
+    public void complete(ReplicationEvent event) {
         Throwable failure = failure();
         boolean isDeleted = found.offset() >= 0 && found.offset() < partition.log.logStartOffset();
         if (isDeleted || failure instanceof OffsetOutOfRangeException) {
@@ -118,9 +111,7 @@ final class TimeLookup extends Load {
         } else if (failure != null) {
             throw new IllegalStateException("a lookup by time failed: " + this, failure);
         } else {
-            event.found = found;
-            // A client that finds nothing starts at the end, and must not skip records that the search did not see.
-            event.nextOffset = Math.max(highWatermark, event.baseOffset);
+            event.offsetsResult.searched(found, highWatermark);
         }
     }
 

@@ -10,7 +10,6 @@ import io.tidemark.partition.TransactionTable;
 import io.tidemark.partition.TransactionTable.Admission;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteOrder;
-import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.EpochClock;
@@ -45,15 +44,19 @@ final class TransactionAppends {
 
     private static boolean admitTransactional(ReplicationEvent event, LanePartition partition, RecordBatch batch) {
         long producerId = batch.producerId();
-        if (event.transactionNumber < 1 || !TransactionTable.isTransactional(producerId)) {
+        if (event.produce.transactionNumber() < 1 || !TransactionTable.isTransactional(producerId)) {
             batch.ensureValid();
             event.fail(
                     ErrorCode.INVALID_REQUEST,
                     "a transactional batch needs a producer with a transactional id: producerId=" + producerId);
             return false;
         }
-        Admission admission =
-                admission(partition, partition.appendState, producerId, batch.producerEpoch(), event.transactionNumber);
+        Admission admission = admission(
+                partition,
+                partition.append.state(),
+                producerId,
+                batch.producerEpoch(),
+                event.produce.transactionNumber());
         ErrorCode code = codeOf(admission);
         if (code != ErrorCode.NONE) {
             batch.ensureValid();
@@ -99,21 +102,11 @@ final class TransactionAppends {
         };
     }
 
-    /**
-     * Replaces the event's marker with the one to append, and returns its batch. Returns null if none is needed, and
-     * the reply then waits for the log end, which covers the earlier marker.
-     */
-    @Nullable
-    DirectBuffer prepareMarker(ReplicationEvent event, LanePartition partition, int leaderEpoch) {
-        TransactionMarker wanted = Objects.requireNonNull(event.marker);
+    /** Completes a requested marker from the partition's table. Returns null if the partition needs none. */
+    static @Nullable TransactionMarker markerToAppend(TransactionMarker wanted, LanePartition partition) {
         long endOffset = partition.log.logEndOffset();
         TransactionMarker marker = toAppend(wanted, partition.handle.producers().transactions(), endOffset);
-        event.baseOffset = -1;
-        event.nextOffset = endOffset;
-        if (marker == null) {
-            return null;
-        }
-        if (wanted.firstOffset() >= 0) {
+        if (marker != null && wanted.firstOffset() >= 0) {
             LOG.warn(
                     "Aborting a transaction that its coordinator does not know:"
                             + " partition={}, producerId={}, firstOffset={}, logEndOffset={}; if this partition has"
@@ -125,14 +118,19 @@ final class TransactionAppends {
                     wanted.firstOffset(),
                     endOffset);
         }
+        return marker;
+    }
+
+    /** Returns the marker's batch, which is valid until the next call. */
+    DirectBuffer encode(TransactionMarker marker, long offset, int leaderEpoch) {
         if (builder == null) {
             builder = new BatchBuilder(TransactionMarker.BATCH_BYTES_MAX);
         }
         marker.build(builder, Math.max(0, wallClock.time()));
-        event.marker = marker;
+
         // The checksum covers neither field.
         MutableDirectBuffer placed = Buffers.wrap(builder.buffer(), 0, builder.length());
-        placed.putLong(BASE_OFFSET_INDEX, endOffset, ByteOrder.BIG_ENDIAN);
+        placed.putLong(BASE_OFFSET_INDEX, offset, ByteOrder.BIG_ENDIAN);
         placed.putInt(LEADER_EPOCH_INDEX, leaderEpoch, ByteOrder.BIG_ENDIAN);
         return placed;
     }

@@ -26,7 +26,7 @@ final class UnreplicatedRecords {
 
     /** Call before a partition takes the role that the state gives it. */
     void onNextEpoch(LanePartition partition, PartitionState next) {
-        PartitionLeader leader = partition.leader;
+        PartitionLeader leader = partition.progress.leader();
         if (leader != null && next.leader().broker() != brokerId) {
             replaced.add(partition, leader.unreplicatedAt(next.leader().broker()));
         }
@@ -34,7 +34,7 @@ final class UnreplicatedRecords {
 
     /** Call before a partition loses its role without a successor. Any member may be elected. */
     void onStopped(LanePartition partition) {
-        PartitionLeader leader = partition.leader;
+        PartitionLeader leader = partition.progress.leader();
         if (leader != null) {
             long records = 0;
             for (int member : Successors.all(leader.state()).brokers()) {

@@ -8,7 +8,10 @@ import io.tidemark.log.Log;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.ProducerTable;
+import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageReader;
+import io.tidemark.wire.MessageWriter;
 import java.nio.file.Path;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -24,10 +27,12 @@ class AppendConditionsTest {
 
     private static ErrorCode outcome(LanePartition partition, long expectedOffset, int sequence) {
         ReplicationEvent event = new ReplicationEvent();
-        event.expectedOffset = expectedOffset;
-        event.requiredEpoch = AppendConditions.NONE;
+        MessageWriter writer = new MessageWriter();
+        writer.conditionalProduceRequest().expectedOffset(expectedOffset).requiredEpoch(ProduceRequest.ANY);
+        event.produce.fill(
+                new MessageReader().conditionalProduceRequest(writer.buffer(), 0, writer.length()), new Frame(), 0);
         assertFalse(new AppendConditions().admit(event, partition, batch(sequence), 0));
-        return event.code == ErrorCode.NONE ? AppendConditions.outcome(event.baseOffset) : event.code;
+        return event.hasFailed() ? event.code() : event.appendResult.outcome();
     }
 
     @Test
@@ -43,7 +48,7 @@ class AppendConditionsTest {
             log.deleteRecordsBefore(1);
             assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, outcome(partition, 0, 5));
             producers.onBatch(7, (short) 0, 20, 0, 1, 1);
-            assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE, outcome(partition, AppendConditions.NONE, 5));
+            assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE, outcome(partition, ProduceRequest.ANY, 5));
         }
     }
 }

@@ -195,7 +195,7 @@ class LaneCommitTest extends LaneFixture {
         long pending = client.produce(pid, 0, ALL, "a");
         cluster.run();
         LaneNode node = cluster.node(1);
-        node.proxy().fence("session lost");
+        node.proxy().fence();
         cluster.run();
         assertEquals(ErrorCode.COORDINATION_LOST, client.reply(pending).code());
         assertEquals(PartitionRole.NONE, node.gauge(pid).role());

@@ -217,6 +217,10 @@ class LaneFlowControlTest extends LaneFixture {
         freeze(2, false);
         cluster.run();
         assertEquals(1, end(2, pid));
-        cluster.node(2).agent().lane().partitions().forEach(partition -> assertEquals(0, partition.corruptReplies));
+        cluster.node(2)
+                .agent()
+                .lane()
+                .partitions()
+                .forEach(partition -> assertEquals(0, partition.faults.corruptReplies()));
     }
 }

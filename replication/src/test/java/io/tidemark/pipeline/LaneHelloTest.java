@@ -109,7 +109,7 @@ class LaneHelloTest {
 
     @Test
     void shouldRejectBrokersWhileNotRegistered() {
-        cluster.node(1).proxy().fence("session lost");
+        cluster.node(1).proxy().fence();
         cluster.run();
         String id = LaneCluster.CLUSTER_ID;
         assertEquals(ErrorCode.COORDINATION_LOST, handshake(Role.FOLLOWER, VERSION, 0, id).helloCode);

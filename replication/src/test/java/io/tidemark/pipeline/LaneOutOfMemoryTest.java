@@ -41,7 +41,7 @@ class LaneOutOfMemoryTest extends LaneFixture {
 
     private void registerAgain(LaneNode node) {
         node.incarnation++;
-        node.proxy().fence("the lane was reset");
+        node.proxy().fence();
         node.proxy().registered(node.self(), LaneCluster.CLUSTER_ID);
         cluster.publishBrokers();
     }

@@ -43,7 +43,7 @@ class LaneOwnershipTest extends LaneFixture {
         assertEquals(ErrorCode.COORDINATION_LOST, client.reply(one).code());
         assertEquals(ErrorCode.COORDINATION_LOST, client.reply(all).code());
         assertFalse(client.isReplied(waiting));
-        cluster.node(1).proxy().fence("session lost");
+        cluster.node(1).proxy().fence();
         cluster.run();
         assertEquals(ErrorCode.COORDINATION_LOST, client.reply(waiting).code());
         assertEquals(0, cluster.node(2).log(pid).logEndOffset());

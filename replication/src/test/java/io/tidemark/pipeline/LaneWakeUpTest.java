@@ -73,7 +73,7 @@ class LaneWakeUpTest {
         void publish() {
             try {
                 long sequence = ring.tryNext();
-                ring.get(sequence).type = EventType.PEER_DEAD;
+                ring.get(sequence).begin(EventType.PEER_DEAD, null);
                 ring.publish(sequence);
             } catch (InsufficientCapacityException e) {
                 throw new AssertionError("one event at a time fits", e);

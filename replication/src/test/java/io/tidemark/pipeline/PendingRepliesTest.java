@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.watchdog.TestSeed;
+import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +15,22 @@ import org.junit.jupiter.api.io.TempDir;
 class PendingRepliesTest {
     private static final int STEPS = 20_000;
 
-    private record Waiting(long correlationId, long nextOffset) {}
+    private record Waiting(long correlationId, long nextOffset) implements Acknowledgement {
+        @Override
+        public ErrorCode outcome() {
+            return correlationId % 3 == 0 ? ErrorCode.OFFSET_MISMATCH : ErrorCode.NONE;
+        }
+
+        @Override
+        public long baseOffset() {
+            return nextOffset - 1;
+        }
+
+        @Override
+        public long appendTimeMs() {
+            return -1;
+        }
+    }
 
     @TempDir
     Path directory;
@@ -66,7 +82,7 @@ class PendingRepliesTest {
         for (int round = 0; round < 2; round++) {
             int grown = 0;
             for (int i = 0; i < 100; i++) {
-                grown += pending.add(source, new ReplicationEvent());
+                grown += pending.add(source, i, 0, 5, new Waiting(i, i));
             }
             while (pending.size() > 0) {
                 assertEquals(0, pending.shrinkIfEmpty());
@@ -83,13 +99,7 @@ class PendingRepliesTest {
             place--;
         }
         model.add(place, waiting);
-        ReplicationEvent request = new ReplicationEvent();
-        request.correlationId = waiting.correlationId();
-        request.baseOffset = waiting.nextOffset() - 1;
-        request.nextOffset = waiting.nextOffset();
-        request.deadlineNs = 5;
-        request.receivedNs = -waiting.correlationId();
-        pending.add(source, request);
+        pending.add(source, waiting.correlationId(), -waiting.correlationId(), 5, waiting);
     }
 
     private static void assertSame(PendingReplies pending, List<Waiting> model, String where) {
@@ -98,6 +108,7 @@ class PendingRepliesTest {
         for (int i = 0; i < model.size(); i += step) {
             assertEquals(model.get(i).correlationId(), pending.correlationId(i), where);
             assertEquals(model.get(i).nextOffset(), pending.nextOffset(i), where);
+            assertEquals(model.get(i).outcome(), pending.outcome(i), where);
             assertEquals(-model.get(i).correlationId(), pending.receivedNs(i), where);
         }
     }
