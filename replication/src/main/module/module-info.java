@@ -26,7 +26,7 @@ module tidemark.replication {
     exports io.tidemark.fetch to io.tidemark.kafka;
     exports io.tidemark.image to io.tidemark.kafka;
     exports io.tidemark.partition to io.tidemark.kafka;
-    exports io.tidemark.pipeline to io.tidemark.kafka;
+    exports io.tidemark.pipeline.context to io.tidemark.kafka;
     exports io.tidemark.security.internal to io.tidemark.kafka;
     exports io.tidemark.transport to io.tidemark.kafka;
     exports io.tidemark.transport.local to io.tidemark.kafka;

@@ -4,7 +4,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.pipeline.LaneAgent;
-import io.tidemark.pipeline.LaneProxy;
+import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.security.Principal;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.BrokerSecurity;

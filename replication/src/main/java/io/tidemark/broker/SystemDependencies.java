@@ -5,7 +5,7 @@ import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.thread.Runner;
-import io.tidemark.pipeline.LaneLimits;
+import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.security.internal.LoginSource;
 import io.tidemark.transport.ConnectionQuota;

@@ -11,7 +11,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;
-import io.tidemark.pipeline.OutdatedReplicaException;
+import io.tidemark.pipeline.append.OutdatedReplicaException;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.WireFormatException;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Successors;
-import io.tidemark.pipeline.HandoverRequest;
+import io.tidemark.pipeline.event.HandoverRequest;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -4,7 +4,7 @@ import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.partition.Replica;
-import io.tidemark.pipeline.LaneProxy;
+import io.tidemark.pipeline.ring.LaneProxy;
 
 /** Starts and stops, in a safe order, everything that is valid for only one incarnation of the broker. */
 record Incarnations(

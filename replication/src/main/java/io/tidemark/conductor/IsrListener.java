@@ -3,7 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
-import io.tidemark.pipeline.IsrOutcome;
+import io.tidemark.pipeline.event.IsrOutcome;
 import org.jspecify.annotations.Nullable;
 
 /** Returns the outcome of an ISR write to the lane that proposed it. */

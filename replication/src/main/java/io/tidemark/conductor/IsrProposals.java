@@ -22,7 +22,7 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
-import io.tidemark.pipeline.IsrOutcome;
+import io.tidemark.pipeline.event.IsrOutcome;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
-import io.tidemark.pipeline.LaneProxy;
+import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.wire.PartitionLanes;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.pipeline.context.LaneConfig;
+import io.tidemark.pipeline.context.LaneContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.pipeline.context.LaneContext;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -1,6 +1,14 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.log.StorageException;
+import io.tidemark.pipeline.append.AppendStage;
+import io.tidemark.pipeline.append.ProducerReplay;
+import io.tidemark.pipeline.context.ConductorProxy;
+import io.tidemark.pipeline.context.LaneFaults;
+import io.tidemark.pipeline.event.EventType;
+import io.tidemark.pipeline.event.PartitionAssignment;
+import io.tidemark.pipeline.event.ReplicationEvent;
+import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.wire.ErrorCode;
 import org.jspecify.annotations.Nullable;
 

@@ -5,6 +5,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.pipeline.state.LanePartition;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

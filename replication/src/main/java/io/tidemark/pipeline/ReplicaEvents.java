@@ -2,6 +2,12 @@ package io.tidemark.pipeline;
 
 import io.tidemark.fetch.FollowedPartition;
 import io.tidemark.fetch.ReplicaSink;
+import io.tidemark.pipeline.context.LaneContext;
+import io.tidemark.pipeline.event.EventType;
+import io.tidemark.pipeline.event.ReplicationEvent;
+import io.tidemark.pipeline.ring.LaneRing;
+import io.tidemark.pipeline.ring.SocketRing;
+import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import org.agrona.DirectBuffer;

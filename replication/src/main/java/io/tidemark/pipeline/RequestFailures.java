@@ -1,5 +1,7 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.pipeline.connection.InboundConnection;
+import io.tidemark.pipeline.event.ReplicationEvent;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import org.slf4j.Logger;

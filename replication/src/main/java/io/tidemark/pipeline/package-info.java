@@ -1,10 +1,20 @@
 /**
- * The broker's data path. Internal: not part of the API.
+ * The broker's data path. A lane is one thread that owns some of a broker's partitions. It polls its sockets and its
+ * ring, and passes each event through three stages: append, progress and completion. Start at {@code Lane}, which
+ * connects the subpackages and contains their failures. {@link io.tidemark.pipeline.LaneAgent} runs it.
  *
- * <p>A lane is a single-threaded event loop that owns some of a broker's partitions. {@link
- * io.tidemark.pipeline.LaneAgent} polls its sockets and runs three stages: append, progress and completion. Other
- * threads use only {@link io.tidemark.pipeline.LaneProxy}, the gauges and the counters. Features that
- * are built on replication plug in as a {@link io.tidemark.pipeline.LaneService}.
+ * <p>A subpackage uses only those on lower lines of this list. The stages do not use each other.
+ *
+ * <pre>
+ * request, append, progress, completion   decode requests; the three stages
+ * context                                 what the broker gives a lane, and what the stages share
+ * ring                                    the Disruptor rings, and LaneProxy for other threads
+ * event                                   a slot of a ring, and its parts
+ * state                                   a partition, with one part for each stage
+ * connection                              an accepted connection
+ * </pre>
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.pipeline;

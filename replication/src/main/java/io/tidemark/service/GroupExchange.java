@@ -1,6 +1,6 @@
 package io.tidemark.service;
 
-import io.tidemark.pipeline.ServiceClient;
+import io.tidemark.pipeline.connection.ServiceClient;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;

@@ -3,7 +3,7 @@ package io.tidemark.service;
 import io.tidemark.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.TransactionTable;
-import io.tidemark.pipeline.LaneContext;
+import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupOffset;

@@ -3,7 +3,7 @@ package io.tidemark.service;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.partition.PartitionId;
-import io.tidemark.pipeline.LaneContext;
+import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;

@@ -23,7 +23,7 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
-import io.tidemark.pipeline.IsrOutcome;
+import io.tidemark.pipeline.event.IsrOutcome;
 import io.tidemark.wire.Schema;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

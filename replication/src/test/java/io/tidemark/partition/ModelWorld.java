@@ -4,7 +4,7 @@ import io.tidemark.conductor.IsrWrites;
 import io.tidemark.conductor.controller.ControllerWrites;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.FileNames;
-import io.tidemark.pipeline.PartitionRole;
+import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.wire.Schema;
 import java.util.ArrayList;
 import java.util.List;

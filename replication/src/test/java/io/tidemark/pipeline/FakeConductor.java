@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.context.ConductorProxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,6 +9,7 @@ import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.sbe.FetchReplyDecoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;

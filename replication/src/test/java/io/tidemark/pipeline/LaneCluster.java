@@ -9,6 +9,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.pipeline.event.IsrOutcome;
 import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,6 +7,8 @@ import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.Log;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.pipeline.context.LaneLimits;
+import io.tidemark.pipeline.event.AcksCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
 import java.nio.file.Path;

@@ -10,6 +10,8 @@ import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.context.LaneLimits;
+import io.tidemark.pipeline.event.AcksCode;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.sbe.FetchReplyDecoder;

@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.partition.PartitionId;
+import io.tidemark.pipeline.event.AcksCode;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;

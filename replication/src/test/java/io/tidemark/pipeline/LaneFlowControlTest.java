@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import java.util.OptionalLong;

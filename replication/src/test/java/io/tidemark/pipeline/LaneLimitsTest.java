@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.pipeline.context.LaneLimits;
+import io.tidemark.pipeline.event.AcksCode;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
 import java.util.ArrayList;

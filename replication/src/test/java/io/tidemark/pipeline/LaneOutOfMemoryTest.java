@@ -12,6 +12,7 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import java.util.UUID;

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.context.LaneLimits;
+import io.tidemark.pipeline.event.PartitionAssignment;
+import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.wire.ErrorCode;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;

@@ -13,8 +13,8 @@ import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
-import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
+import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.util.List;
@@ -209,34 +209,6 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(second).code());
         assertFalse(client.isReplied(waits));
         assertEquals(0, flushedOffset(1, copied));
-    }
-
-    @Test
-    void shouldFsyncMoreLogsThanTheAgentHasRoomFor() {
-        LaneProxy closed = new LaneProxy(new LaneRing(8, new LaneWaker()));
-        SyncAgent agent = new SyncAgent("sync", closed, () -> 0);
-        PartitionId pid = fsynced(0);
-        LaneNode node = cluster.node(1);
-        LogHandle handle = new LogHandle(node.log(pid), new ProducerTable(), -1, new PartitionGauge());
-        LanePartition partition = new LanePartition(pid, handle);
-        for (int i = 0; i < SyncAgent.QUEUE_MAX; i++) {
-            assertTrue(agent.offer(partition), "offer " + i);
-        }
-        SyncRequests requests = new SyncRequests(agent);
-        requests.add(partition);
-        requests.send();
-        assertFalse(agent.offer(partition));
-        // Eight results fill the ring, a ninth waits, and the agent pauses.
-        assertEquals(9, agent.doWork());
-        assertEquals(0, agent.doWork());
-        // The watchdog can see both the progress and the backlog.
-        assertEquals(8, agent.replies());
-        assertTrue(agent.isAwaited());
-        requests.send();
-        for (int i = 0; i < 8; i++) {
-            assertTrue(agent.offer(partition), "offer " + i);
-        }
-        assertFalse(agent.offer(partition));
     }
 
     // A single failed fsync takes the replica offline.

@@ -3,7 +3,6 @@ package io.tidemark.pipeline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.lmax.disruptor.InsufficientCapacityException;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.image.BrokerRegistration;
@@ -16,6 +15,20 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
+import io.tidemark.pipeline.connection.ConnectionHandoff;
+import io.tidemark.pipeline.context.LaneConfig;
+import io.tidemark.pipeline.context.LaneContext;
+import io.tidemark.pipeline.context.LaneCounters;
+import io.tidemark.pipeline.context.LaneLimits;
+import io.tidemark.pipeline.context.LeaseRule;
+import io.tidemark.pipeline.event.PartitionAssignment;
+import io.tidemark.pipeline.event.ReplicationEvent;
+import io.tidemark.pipeline.ring.LaneProxy;
+import io.tidemark.pipeline.ring.LaneRing;
+import io.tidemark.pipeline.ring.LaneWaker;
+import io.tidemark.pipeline.state.LogHandle;
+import io.tidemark.pipeline.state.PartitionGauge;
+import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
@@ -64,6 +77,7 @@ class LaneWakeUpTest {
         final CountingTransport transport = new CountingTransport();
         final LaneWaker waker = new LaneWaker();
         final LaneRing ring = new LaneRing(2, waker);
+        final LaneProxy proxy = new LaneProxy(ring);
         int handled;
 
         Meeting() {
@@ -71,13 +85,7 @@ class LaneWakeUpTest {
         }
 
         void publish() {
-            try {
-                long sequence = ring.tryNext();
-                ring.get(sequence).begin(EventType.PEER_DEAD, null);
-                ring.publish(sequence);
-            } catch (InsufficientCapacityException e) {
-                throw new AssertionError("one event at a time fits", e);
-            }
+            assertTrue(proxy.ping(), "one event at a time fits");
         }
 
         /** Repeats the steps of {@link Lane#park} before it waits. */

@@ -2,6 +2,14 @@ package io.tidemark.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.pipeline.connection.ForwardedRequests;
+import io.tidemark.pipeline.connection.InboundConnection;
+import io.tidemark.pipeline.progress.SyncAgent;
+import io.tidemark.pipeline.ring.LaneProxy;
+import io.tidemark.pipeline.ring.LaneRing;
+import io.tidemark.pipeline.ring.LaneWaker;
+import io.tidemark.pipeline.state.Acknowledgement;
+import io.tidemark.pipeline.state.PendingReplies;
 import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;

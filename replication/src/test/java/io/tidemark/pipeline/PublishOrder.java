@@ -6,6 +6,8 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.pipeline.state.PartitionGauge;
+import io.tidemark.pipeline.state.PartitionRole;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -12,6 +12,8 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.partition.ProducerMemory;
+import io.tidemark.pipeline.state.LogHandle;
+import io.tidemark.pipeline.state.PartitionRole;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -12,6 +12,8 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.partition.ProducerMemory;
+import io.tidemark.pipeline.state.LogHandle;
+import io.tidemark.pipeline.state.PartitionRole;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,3 +3,4 @@
 package io.tidemark.pipeline;
 
 import org.jspecify.annotations.NullMarked;
+

@@ -1,7 +1,7 @@
 package io.tidemark.sim;
 
 import io.tidemark.fetch.FetchConfig;
-import io.tidemark.pipeline.LaneLimits;
+import io.tidemark.pipeline.context.LaneLimits;
 import java.util.SplittableRandom;
 
 /**

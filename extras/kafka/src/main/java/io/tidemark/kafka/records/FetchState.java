@@ -5,7 +5,7 @@ import io.tidemark.kafka.call.ClientSession;
 import io.tidemark.kafka.call.PartitionRequests;
 import io.tidemark.kafka.call.PartitionRequests.Position;
 import io.tidemark.partition.PartitionId;
-import io.tidemark.pipeline.LaneLimits;
+import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Schema;
 import java.util.HashMap;

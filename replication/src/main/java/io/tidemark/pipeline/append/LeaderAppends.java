@@ -1,0 +1,266 @@
+package io.tidemark.pipeline.append;
+
+import io.tidemark.log.CorruptBatchException;
+import io.tidemark.log.DiskFullException;
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.SizeLimitException;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TransactionMarker;
+import io.tidemark.partition.PartitionLeader;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.ProducerTable;
+import io.tidemark.pipeline.context.LaneContext;
+import io.tidemark.pipeline.context.LaneCounters;
+import io.tidemark.pipeline.context.LaneFaults;
+import io.tidemark.pipeline.context.LeaseRule;
+import io.tidemark.pipeline.event.AcksCode;
+import io.tidemark.pipeline.event.AppendOrigin;
+import io.tidemark.pipeline.event.ProduceRequest;
+import io.tidemark.pipeline.event.ReplicationEvent;
+import io.tidemark.pipeline.state.LanePartition;
+import io.tidemark.pipeline.state.PartitionRole;
+import io.tidemark.pipeline.state.TopicRules;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupsTopic;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.EpochClock;
+
+/**
+ * Appends a produce request's batch or marker as the leader.
+ *
+ * <p>It rejects the request unless this process leads in the requested epoch, the {@link LeaseRule} allows it and, for
+ * acks ALL, the stored ISR meets min ISR. It also rejects acks LEADER during a handover. The batch must then pass the
+ * checks of its transaction, its producer, its conditions and its topic, in that order.
+ */
+final class LeaderAppends {
+    private final EpochClock wallClock;
+    private final LeaseRule lease;
+    private final LaneCounters counters;
+    private final LaneFaults faults;
+    private final FullLogs fullLogs;
+    private final TransactionAppends transactions;
+    private final AppendConditions conditions = new AppendConditions();
+    private final RecordBatch batch = new RecordBatch();
+
+    LeaderAppends(LaneContext context, LaneFaults faults, FullLogs fullLogs) {
+        this.wallClock = context.wallClock();
+        this.lease = context.lease();
+        this.counters = context.counters();
+        this.faults = faults;
+        this.fullLogs = fullLogs;
+        this.transactions = new TransactionAppends(wallClock);
+    }
+
+    void onProduce(ReplicationEvent event) {
+        LanePartition partition = event.partition();
+        if (event.hasFailed()) {
+            return;
+        }
+        if (partition == null) {
+            event.fail(ErrorCode.UNKNOWN_TOPIC, null);
+            return;
+        }
+        check(event, partition);
+        if (event.hasFailed()) {
+            return;
+        }
+        ProduceRequest request = event.produce;
+        try {
+            TransactionMarker marker = request.marker();
+            if (marker != null) {
+                appendMarker(event, partition, marker);
+                return;
+            }
+            batch.wrap(request.buffer(), request.index(), request.length());
+            if (batch.sizeInBytes() != request.length()) {
+                event.fail(
+                        ErrorCode.INVALID_REQUEST,
+                        "a produce request must contain exactly one batch: batchBytes=" + batch.sizeInBytes()
+                                + ", payloadBytes=" + request.length());
+                return;
+            }
+            if (batch.isControl()) {
+                batch.ensureValid();
+                event.fail(ErrorCode.INVALID_REQUEST, "clients cannot append control batches");
+                return;
+            }
+            append(event, partition);
+        } catch (CorruptBatchException e) {
+            event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
+        } catch (InvalidBatchException | SizeLimitException e) {
+            event.fail(ErrorCode.INVALID_REQUEST, e.getMessage());
+        } catch (DiskFullException e) {
+            fullLogs.add(partition, e);
+            event.fail(ErrorCode.STORAGE_ERROR, e.getMessage());
+        } catch (StorageException e) {
+            faults.onStorageError(event, partition, e);
+        }
+    }
+
+    private void check(ReplicationEvent event, LanePartition partition) {
+        PartitionState state = partition.append.state();
+        PartitionLeader leader = partition.progress.leader();
+        int epoch = event.produce.leaderEpoch();
+        int acks = event.produce.acks();
+        if (partition.append.hasFailed()) {
+            event.fail(ErrorCode.STORAGE_ERROR, null);
+        } else if (state == null) {
+            failUnstored(event, ErrorCode.NOT_LEADER);
+        } else if (epoch != ProduceRequest.ANY && epoch > state.leaderEpoch()) {
+            event.fail(ErrorCode.UNKNOWN_EPOCH, null);
+        } else if (partition.append.role() != PartitionRole.LEADER) {
+            failUnstored(event, ErrorCode.NOT_LEADER);
+        } else if (acks != AcksCode.ALL && partition.handle.settings().isReplaced(state.leaderEpoch())) {
+            // The request overtook the role change. With acks ALL, that change fails it unless it has committed.
+            event.fail(ErrorCode.NOT_LEADER, null);
+        } else if (acks == AcksCode.LEADER && leader != null && leader.isHandingOver()) {
+            event.fail(ErrorCode.NOT_LEADER, "the leader is handing the partition over; nothing was appended");
+        } else if (epoch != ProduceRequest.ANY && epoch < state.leaderEpoch()) {
+            event.fail(ErrorCode.STALE_EPOCH, null);
+        } else if (!lease.allows(acks, state)) {
+            failUnstored(event, ErrorCode.COORDINATION_LOST);
+        } else if (acks == AcksCode.ALL && !state.hasMinIsr()) {
+            event.fail(
+                    ErrorCode.NOT_ENOUGH_REPLICAS,
+                    "too few replicas in sync: partition=" + partition.id + ", isr=" + state.isr() + ", minIsr="
+                            + state.effectiveMinIsr() + "; nothing was appended");
+        }
+    }
+
+    /** The code can also follow an append. A conditional request gets one that says that nothing was stored. */
+    private static void failUnstored(ReplicationEvent event, ErrorCode code) {
+        if (event.produce.isConditional()) {
+            event.fail(ErrorCode.STALE_EPOCH, code.text());
+        } else {
+            event.fail(code, null);
+        }
+    }
+
+    /** No limit or rule of the topic applies to a marker, which could otherwise never be written. */
+    private void appendMarker(ReplicationEvent event, LanePartition partition, TransactionMarker wanted) {
+        long endOffset = partition.log.logEndOffset();
+        TransactionMarker marker = TransactionAppends.markerToAppend(wanted, partition);
+        if (marker == null) {
+            // The reply waits for the log end, which covers the earlier marker.
+            event.appendResult.alreadyStored(-1, endOffset, -1);
+            return;
+        }
+        int epoch = partition.append.leaderEpoch();
+        DirectBuffer bytes = transactions.encode(marker, endOffset, epoch);
+        faults.touch(partition);
+        long nextOffset = partition.log.appendReplicated(bytes, 0, bytes.capacity(), epoch);
+        event.appendResult.appendedMarker(marker, endOffset, nextOffset);
+        batch.wrap(bytes, 0, bytes.capacity());
+        ProducerReplay.track(partition, batch, endOffset, batch.maxTimestamp());
+        counters.onAppended(batch.recordCount());
+    }
+
+    private void append(ReplicationEvent event, LanePartition partition) {
+        boolean isOfClient = event.produce.origin() != AppendOrigin.COORDINATOR;
+        // A coordinator has checked its own batches, which have no sequence numbers.
+        boolean opens = isOfClient && TransactionAppends.admit(event, partition, batch);
+        if (event.hasFailed()) {
+            return;
+        }
+        ProducerTable producers = partition.handle.producers();
+        TopicRules rules = partition.handle.settings().rules();
+        long producerId = !isOfClient && batch.isTransactional() ? -1 : batch.producerId();
+        int records = batch.recordCount();
+        ProducerTable.Check check = producers.check(producerId, batch.producerEpoch(), batch.baseSequence(), records);
+        // The first batch of a transaction cannot be a duplicate.
+        if (producers.hasEvicted()
+                && !opens
+                && ForgottenProducers.rejectIfEvicted(event, partition, batch, check, wallClock.time())) {
+            return;
+        }
+        if (event.produce.isConditional() && check != ProducerTable.Check.DUPLICATE) {
+            faults.touch(partition);
+            if (!conditions.admit(event, partition, batch, partition.append.leaderEpoch())) {
+                return;
+            }
+            check = ProducerTable.Check.APPEND;
+        }
+        if (check != ProducerTable.Check.APPEND) {
+            // The log validates only what it appends. Validate here so that a batch with a corrupt producer id or
+            // sequence is not mistaken for a duplicate.
+            batch.ensureValid();
+        }
+        // A new transaction may reuse the sequence numbers of a write that failed for its producer, but was stored.
+        switch (opens && check == ProducerTable.Check.DUPLICATE ? ProducerTable.Check.OUT_OF_ORDER : check) {
+            case APPEND, UNKNOWN_PRODUCER -> {
+                if (check != ProducerTable.Check.APPEND && !ForgottenProducers.resume(event, partition, batch, opens)) {
+                    return;
+                }
+                faults.touch(partition);
+                long baseOffset = store(event, partition, rules);
+                if (!event.hasFailed()) {
+                    onStored(event, partition, baseOffset);
+                }
+            }
+            case DUPLICATE -> {
+                boolean hasAppendTime = rules.usesAppendTime()
+                        || (rules.replacesFarTimestamps() && producers.duplicateTimestamp() != batch.maxTimestamp());
+                event.appendResult.alreadyStored(
+                        producers.duplicateBaseOffset(),
+                        producers.duplicateNextOffset(),
+                        hasAppendTime ? producers.duplicateTimestamp() : -1);
+            }
+            case DUPLICATE_UNKNOWN -> event.fail(ErrorCode.DUPLICATE_SEQUENCE, null);
+            case OUT_OF_ORDER -> event.fail(ErrorCode.OUT_OF_ORDER_SEQUENCE, null);
+            case STALE_EPOCH -> event.fail(ErrorCode.STALE_PRODUCER_EPOCH, null);
+        }
+    }
+
+    /** Appends the batch and returns its base offset. If it breaks a rule of the topic, fails the event instead. */
+    private long store(ReplicationEvent event, LanePartition partition, TopicRules rules) {
+        ProduceRequest request = event.produce;
+        if (request.origin() == AppendOrigin.COORDINATOR && GroupsTopic.hasId(partition.id.topicId())) {
+            // A coordinator sets the offset and epoch itself, and the limits for producers do not apply to it.
+            partition.log.appendReplicated(
+                    request.buffer(), request.index(), request.length(), partition.append.leaderEpoch());
+            return batch.baseOffset();
+        }
+        if ((request.length() > rules.size().bytes() || rules.limitsTimestamps())
+                && new RecordCheck(partition, rules, wallClock.time()).rejects(event, batch)) {
+            return -1;
+        }
+        try {
+            return appendOrCorrect(event, partition, rules);
+        } catch (InvalidBatchException e) {
+            if (batch.isValid() && new RecordCheck(partition, rules, wallClock.time()).rejects(event, batch)) {
+                return -1;
+            }
+            throw e;
+        }
+    }
+
+    private long appendOrCorrect(ReplicationEvent event, LanePartition partition, TopicRules rules) {
+        ProduceRequest request = event.produce;
+        int epoch = partition.append.leaderEpoch();
+        try {
+            return partition.log.append(request.buffer(), request.index(), request.length(), epoch, rules.log());
+        } catch (InvalidBatchException e) {
+            DirectBuffer corrected = event.localRequest() == null ? null : MaxTimestamp.corrected(batch);
+            if (corrected == null) {
+                throw e;
+            }
+            batch.wrap(corrected, 0, request.length());
+            return partition.log.append(corrected, 0, request.length(), epoch, rules.log());
+        }
+    }
+
+    private void onStored(ReplicationEvent event, LanePartition partition, long baseOffset) {
+        long appendTimeMs = partition.log.lastAppendTimeMs();
+        int records = batch.recordCount();
+        event.appendResult.appended(baseOffset, partition.log.logEndOffset(), appendTimeMs);
+        ProducerReplay.track(partition, batch, baseOffset, appendTimeMs < 0 ? batch.maxTimestamp() : appendTimeMs);
+        counters.onAppended(records);
+        if (event.produce.origin() != AppendOrigin.COORDINATOR) {
+            partition.served.traffic().onProduced(records, event.produce.length());
+        }
+        if (event.localRequest() != null) {
+            LaneCounters.add(counters.recordsAppendedLocal(), records);
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.pipeline.append;
+
+import io.tidemark.fetch.PartitionMap;
+import io.tidemark.fetch.ServedPartition;
+import io.tidemark.image.ClusterImage;
+import io.tidemark.log.Log;
+import io.tidemark.log.StorageException;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.StoreRollback;
+import io.tidemark.pipeline.context.LaneContext;
+import io.tidemark.pipeline.context.LaneCounters;
+import io.tidemark.pipeline.context.LaneFaults;
+import io.tidemark.pipeline.event.PartitionAssignment;
+import io.tidemark.pipeline.event.ReplicationEvent;
+import io.tidemark.pipeline.state.LanePartition;
+import io.tidemark.pipeline.state.LogHandle;
+import io.tidemark.pipeline.state.PartitionRole;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Adds and removes the lane's partitions, and derives this broker's role from each partition state. */
+final class RoleChanges {
+    /** The logs that this thread owns. */
+    private final Set<Log> logs = new HashSet<>();
+
+    private final PartitionMap<LanePartition> partitions;
+    private final PartitionMap<ServedPartition> served;
+    private final int lane;
+    private final LaneCounters counters;
+    private final Supplier<ClusterImage> image;
+    private final LaneFaults faults;
+    private final CompactionGuard compaction;
+    // Preallocated, because a fence can be the result of a full heap.
+    private final Consumer<LanePartition> forget = partition -> partition.append.forgetRole();
+
+    RoleChanges(
+            PartitionMap<LanePartition> partitions,
+            PartitionMap<ServedPartition> served,
+            LaneContext context,
+            LaneFaults faults,
+            CompactionGuard compaction) {
+        this.partitions = partitions;
+        this.served = served;
+        this.lane = context.config().lane();
+        this.counters = context.counters();
+        this.image = context.image();
+        this.faults = faults;
+        this.compaction = compaction;
+    }
+
+    boolean owns(Log log) {
+        return logs.contains(log);
+    }
+
+    void onApplyState(ReplicationEvent event) {
+        PartitionAssignment assignment = event.command.assignment();
+        LanePartition partition = partitions.get(assignment.id());
+        LogHandle handle = assignment.log();
+        if (handle != null && (partition == null || partition.append.hasFailed())) {
+            if (partition != null) {
+                disown(partition);
+            }
+            logs.add(handle.log());
+            handle.producers().moveToLane(lane);
+            partition = new LanePartition(assignment.id(), handle);
+            partitions.put(partition.id, partition);
+            served.put(partition.id, partition.served);
+            counters.metrics().onOpened(partition, image.get());
+        }
+        event.resolve(partition);
+        if (partition != null) {
+            partition.append.assignedTo(assignment.self());
+            applyState(event, partition, assignment.state());
+        }
+    }
+
+    void onIsrResult(ReplicationEvent event) {
+        LanePartition partition = partitions.get(event.command.partitionId());
+        event.resolve(partition);
+        PartitionState state = event.command.stored();
+        if (partition != null && state != null && partition.append.state() != null) {
+            applyState(event, partition, state);
+        }
+    }
+
+    private void applyState(ReplicationEvent event, LanePartition partition, PartitionState state) {
+        PartitionState known = partition.append.state();
+        if (partition.append.hasFailed() || (known != null && !state.isNewerThan(known))) {
+            return;
+        }
+        PartitionRole role = PartitionRole.of(state, partition.append.self());
+        boolean isNewRole = role.isBegunBy(state, known, partition.append.role());
+        event.stateChange.applied(state, role, isNewRole);
+        partition.append.apply(state, role);
+        compaction.onState(partition, state);
+        if (isNewRole && role == PartitionRole.LEADER) {
+            if (state.leaderEpoch() < partition.log.latestEpoch()) {
+                throw new IllegalStateException(StoreRollback.message("partition=" + partition.log.partition()
+                        + ", leaderEpoch=" + state.leaderEpoch() + ", logEpoch=" + partition.log.latestEpoch()));
+            }
+            LaneCounters.add(counters.leaderEpochs(), 1);
+            try {
+                partition.log.startEpoch(state.leaderEpoch());
+            } catch (StorageException e) {
+                faults.onStorageError(event, partition, e);
+            }
+        }
+    }
+
+    void onPartitionFailed(ReplicationEvent event) {
+        LanePartition partition = event.partition();
+        if (partition != null) {
+            partition.append.fail();
+        }
+    }
+
+    void onRelease(ReplicationEvent event) {
+        PartitionId id = event.command.partitionId();
+        LanePartition partition = partitions.remove(id);
+        served.remove(id);
+        counters.metrics().onReleased(id);
+        event.resolve(partition);
+        if (partition != null) {
+            disown(partition);
+            // Blocks appends through remaining references, such as a fetch reply in flight.
+            partition.append.fail();
+            partition.append.forgetRole();
+        }
+    }
+
+    private void disown(LanePartition partition) {
+        logs.remove(partition.log);
+        partition.handle.producers().clear();
+    }
+
+    void onFence() {
+        partitions.forEach(forget);
+    }
+}

@@ -1,0 +1,11 @@
+/**
+ * The first stage. Only it appends to logs, truncates them, and changes producer tables. It also derives this broker's
+ * role from each partition state. It writes an event's {@code AppendResult} and {@code StateChange}, and a partition's
+ * {@code AppendState}. Start at {@code AppendStage}.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.pipeline.append;
+
+import org.jspecify.annotations.NullMarked;

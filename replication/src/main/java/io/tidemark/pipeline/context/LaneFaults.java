@@ -1,0 +1,188 @@
+package io.tidemark.pipeline.context;
+
+import io.tidemark.fetch.PartitionFaults;
+import io.tidemark.fetch.ServedPartition;
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.StorageException;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.StoreRollback;
+import io.tidemark.pipeline.event.EventType;
+import io.tidemark.pipeline.event.ReplicationEvent;
+import io.tidemark.pipeline.state.LanePartition;
+import io.tidemark.pipeline.state.PartitionRole;
+import io.tidemark.wire.ErrorCode;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tracks the logs used in this batch of work, and the failed logs that await fencing. Owned by the lane. */
+public final class LaneFaults implements PartitionFaults {
+    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.pipeline.LaneFaults");
+
+    private final ArrayList<LanePartition> touched = new ArrayList<>();
+    private final ArrayList<LanePartition> failed = new ArrayList<>();
+    private final ArrayList<Throwable> causes = new ArrayList<>();
+
+    private final ConductorProxy conductor;
+
+    private final LaneCounters counters;
+    private @Nullable RuntimeException serviceFailure;
+    private long serviceFailures;
+
+    public LaneFaults(ConductorProxy conductor, LaneCounters counters) {
+        this.conductor = conductor;
+        this.counters = counters;
+    }
+
+    @Override
+    public void onUnknownEpoch(PartitionId id, int leaderEpoch) {
+        conductor.laterEpochSeen(id, leaderEpoch);
+    }
+
+    @Override
+    public void onFault(ServedPartition partition, Throwable cause) {
+        fail((LanePartition) partition.owner(), cause);
+    }
+
+    @Override
+    public boolean onCorruption(ServedPartition served, CorruptLogException cause) {
+        LanePartition partition = (LanePartition) served.owner();
+        if (partition.faults.noteCorruption(cause)) {
+            LaneCounters.add(counters.logCorruptions(), 1);
+        }
+        if (failIfReplaceable(partition)) {
+            return true;
+        }
+        // Log only when the count doubles, because readers may retry rapidly.
+        int times = partition.faults.countCorruptRead();
+        if (Integer.bitCount(times) == 1) {
+            LOG.error(
+                    "The log of {} is corrupt but stays online as the only in-sync replica: times={}; "
+                            + "bring another replica back, or stop the broker and restore the log or run "
+                            + "'tidemark log salvage' on its directory",
+                    partition.log.partition(),
+                    times,
+                    cause);
+        }
+        return false;
+    }
+
+    /** Corruption that was found in the only in-sync replica may be repairable in a new partition state. */
+    public void afterProgress(ReplicationEvent event) {
+        LanePartition partition = event.partition();
+        if (event.stateChange.state() != null && partition != null && partition.progress.role() != PartitionRole.NONE) {
+            failIfReplaceable(partition);
+        }
+    }
+
+    /** Fails a log that is known to be corrupt, unless it is the only in-sync replica, and returns whether it did. */
+    private boolean failIfReplaceable(LanePartition partition) {
+        CorruptLogException cause = partition.faults.corruption();
+        PartitionState state = partition.progress.state();
+        if (cause == null
+                || (partition.progress.role() == PartitionRole.LEADER
+                        && (state == null || state.isr().size() <= 1))) {
+            return false;
+        }
+        fail(partition, cause);
+        return true;
+    }
+
+    @Override
+    public void onTouch(ServedPartition partition) {
+        touch((LanePartition) partition.owner());
+    }
+
+    /** Records that a log's mapped memory is about to be accessed. */
+    public void touch(LanePartition partition) {
+        if (!partition.faults.isTouched()) {
+            touched.add(partition);
+            partition.faults.markTouched();
+        }
+    }
+
+    public void fail(LanePartition partition, Throwable cause) {
+        if (!partition.append.hasFailed() && !failed.contains(partition)) {
+            // A failed allocation must not leave the lists out of step.
+            causes.ensureCapacity(causes.size() + 1);
+            failed.add(partition);
+            causes.add(cause);
+        }
+    }
+
+    /** Fails the event together with its log. */
+    public void onStorageError(ReplicationEvent event, LanePartition partition, StorageException cause) {
+        event.fail(ErrorCode.STORAGE_ERROR, cause.getMessage());
+        fail(partition, cause);
+    }
+
+    /** Fails every log used in this batch, because compiled code may report a mapped-memory fault late. */
+    public void failTouched(InternalError cause) {
+        for (int i = 0; i < touched.size(); i++) {
+            touched.get(i).log.suspect(cause);
+            fail(touched.get(i), cause);
+        }
+    }
+
+    public boolean hasTouched() {
+        return !touched.isEmpty();
+    }
+
+    /** Reports, once per leader epoch, that a follower keeps committed records that its leader lacks. */
+    public void truncationRejected(LanePartition partition, long target) {
+        if (partition.faults.noteRejectedTruncation(partition.progress.leaderEpoch())) {
+            LOG.error(
+                    "Replica keeps its log and stops replicating, because its leader lacks committed records and no"
+                            + " loss is declared: partition={}, leaderEpoch={}, divergesAt={}, highWatermark={}; the"
+                            + " coordination store or the leader's data directory has gone back in time; {}",
+                    partition.log.partition(),
+                    partition.progress.leaderEpoch(),
+                    target,
+                    partition.progress.highWatermark(),
+                    StoreRollback.REPAIR);
+        }
+    }
+
+    /** Logs only when the count doubles, because the client repeats its request. */
+    public void onServiceFailure(LanePartition partition, RuntimeException cause) {
+        serviceFailure = cause;
+        if (Long.bitCount(++serviceFailures) == 1) {
+            LOG.error(
+                    "The coordinator of {} failed because of a bug, and continues from its log: times={}; its clients"
+                            + " retry, and other partitions are not affected; report this error",
+                    partition.log.partition(),
+                    serviceFailures,
+                    cause);
+        }
+    }
+
+    public @Nullable RuntimeException serviceFailure() {
+        return serviceFailure;
+    }
+
+    public void forgetTouched() {
+        for (int i = 0; i < touched.size(); i++) {
+            touched.get(i).faults.forgetTouch();
+        }
+        touched.clear();
+    }
+
+    public boolean hasFailed() {
+        return !failed.isEmpty();
+    }
+
+    /** Fills the event that fences the oldest failed partition, and returns that partition. */
+    public LanePartition pollInto(ReplicationEvent event) {
+        LanePartition partition = failed.remove(0);
+        event.begin(EventType.PARTITION_FAILED, partition);
+        event.command.fillPartitionFailed(causes.remove(0));
+        return partition;
+    }
+
+    public void clear() {
+        failed.clear();
+        causes.clear();
+    }
+}

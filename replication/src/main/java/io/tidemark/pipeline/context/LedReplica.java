@@ -1,0 +1,66 @@
+package io.tidemark.pipeline.context;
+
+import io.tidemark.log.BatchHandler;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.TransactionRef;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** A {@link LaneService}'s view of a replica that the lane leads in one leader epoch. Owned by the lane. */
+public interface LedReplica {
+    PartitionId id();
+
+    TopicPartition name();
+
+    int leaderEpoch();
+
+    /** Returns the stored state under which the leader commits. */
+    PartitionState state();
+
+    /** Returns false once the epoch has ended or the log has failed. The service must then drop the replica. */
+    boolean isLeading();
+
+    /** Returns whether the coordination session is certainly valid, so that no other broker can be the leader. */
+    boolean hasLease();
+
+    /** Returns whether a committed append may be acknowledged; see {@link LeaseRule}. */
+    boolean mayAcknowledge();
+
+    /** Starts a round in which the ISR confirms that this is still the leader (R22), and returns its number. */
+    long startRound();
+
+    /** Returns whether the round is confirmed. Ask after each batch of events until it is. */
+    boolean isConfirmed(long round, long sinceNs);
+
+    long logEndOffset();
+
+    long highWatermark();
+
+    /** Returns NONE if a batch of the transaction may be appended now. */
+    ErrorCode admit(TransactionRef transaction);
+
+    /**
+     * Returns whether {@link #read} would find its batches in memory. Otherwise has them loaded; ask again later.
+     *
+     * @throws StorageException as {@link #read} does
+     */
+    boolean prepareRead(long fromOffset, int maxBytes);
+
+    /**
+     * Reads about {@code maxBytes} of batches, from the offset or the log start, and returns the next offset to read.
+     *
+     * @throws StorageException if the log is unreadable; the lane handles the fault, and the call can be repeated
+     */
+    long read(long fromOffset, long endOffset, int maxBytes, BatchHandler handler);
+
+    /** Appends a batch as for acks ALL. It must have its base offset and epoch. Returns why that failed, or null. */
+    @Nullable
+    String append(DirectBuffer batch, int length);
+
+    /** Reports a bug in the service, which has contained it to this partition. */
+    void onServiceFailure(RuntimeException cause);
+}

@@ -1,0 +1,80 @@
+package io.tidemark.pipeline.progress;
+
+import io.tidemark.fetch.LoadScheduler;
+import io.tidemark.log.EpochEnd;
+import io.tidemark.log.Log;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.connection.InboundConnection;
+import io.tidemark.pipeline.event.OffsetsRequest;
+import io.tidemark.pipeline.event.OffsetsResult.Found;
+import io.tidemark.pipeline.event.ReplicationEvent;
+import io.tidemark.pipeline.state.LanePartition;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.Schema;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Finds an offset by time or by leader epoch, or the replica lag. Owned by the progress stage. */
+public final class OffsetLookup {
+
+    /** Takes back a request that was parked for a search. Called between events. */
+    public interface Requests {
+        /** Lets {@code request} fill an empty event, and passes that through the stages. */
+        void resume(Consumer<ReplicationEvent> request);
+
+        /** Replies with the error of a request that will not pass the stages again. */
+        void reject(ReplicationEvent request);
+    }
+
+    private final LoadScheduler loads;
+    private final Requests requests;
+
+    public OffsetLookup(LoadScheduler loads, Requests requests) {
+        this.loads = loads;
+        this.requests = requests;
+    }
+
+    /** Sets the event's result or error, or parks its request. */
+    void find(ReplicationEvent event, LanePartition partition, PartitionState state) {
+        Log log = partition.log;
+        long findTimestamp = event.offsets.findTimestamp();
+        int findEpoch = event.offsets.findEpoch();
+        if (findTimestamp >= 0 && findEpoch >= 0) {
+            event.fail(ErrorCode.INVALID_REQUEST, null);
+        } else if (findEpoch >= 0) {
+            EpochEnd end = log.endOffsetForEpoch(findEpoch);
+            event.offsetsResult.lookedUp(new Found(end.endOffset(), -1, end.epoch()));
+        } else if (findTimestamp == Schema.FIND_REPLICA_LAG) {
+            event.offsetsResult.lookedUp(new Found(replicaLag(partition, state), -1, -1));
+        } else if (findTimestamp >= 0 || findTimestamp == Schema.FIND_MAX_TIMESTAMP) {
+            findByTime(event, partition);
+        }
+    }
+
+    private void findByTime(ReplicationEvent event, LanePartition partition) {
+        InboundConnection source = event.source();
+        OffsetsRequest.Search finished = event.offsets.search();
+        if (finished != null && finished.isCurrent()) {
+            finished.complete(event);
+        } else if (source != null) {
+
+            String rejection = loads.rejectLoad(source);
+            if (rejection != null) {
+                event.fail(ErrorCode.BACK_PRESSURE, rejection);
+                return;
+            }
+            TimeLookup lookup = new TimeLookup(requests, source, partition, event);
+            lookup.park();
+            event.markReplied();
+            loads.submit(LoadScheduler.Kind.CLIENT, source.connection(), lookup, lookup);
+        }
+    }
+
+    private static long replicaLag(LanePartition partition, PartitionState state) {
+        return Stream.concat(state.assignment().stream(), state.adding().stream())
+                .filter(broker -> broker != state.leader().broker())
+                .mapToLong(broker -> partition.log.logEndOffset()
+                        - partition.served.followers().offsetOf(broker))
+                .reduce(0, Math::max);
+    }
+}

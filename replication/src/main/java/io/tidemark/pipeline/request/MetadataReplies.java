@@ -1,0 +1,213 @@
+package io.tidemark.pipeline.request;
+
+import io.tidemark.image.BrokerRegistration;
+import io.tidemark.image.ClusterImage;
+import io.tidemark.image.GrowthScope;
+import io.tidemark.image.TopicState;
+import io.tidemark.image.VersionedState;
+import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.security.internal.Caller;
+import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.sbe.MetadataReplyEncoder;
+import io.tidemark.wire.sbe.MetadataRequestDecoder;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes metadata replies from a cluster image. */
+final class MetadataReplies {
+    private MetadataReplies() {}
+
+    static void encode(
+            MessageWriter writer, MetadataRequestDecoder request, ClusterImage image, @Nullable Caller caller) {
+        MetadataReplyEncoder reply = writer.metadataReply();
+        reply.correlationId(request.correlationId())
+                .code(ErrorCode.NONE.code())
+                .controllerBroker(image.controllerBroker())
+                .controllerEpoch(image.controllerEpoch());
+        MetadataReplyEncoder.BrokersEncoder brokers =
+                reply.brokersCount(image.brokers().size());
+        for (BrokerRegistration broker : image.brokers().values()) {
+            brokers.next()
+                    .id(broker.broker())
+                    .incarnation(broker.incarnation())
+                    .port(broker.port())
+                    .status(code(broker.status()))
+                    .lanes(broker.lanes())
+                    .host(broker.host())
+                    .rack(broker.rack());
+        }
+        // Without duplicates, a small request cannot multiply the size of the reply.
+        Set<String> names = new LinkedHashSet<>();
+        for (MetadataRequestDecoder.TopicsDecoder topic : request.topics()) {
+            names.add(topic.name());
+        }
+        boolean isListing = names.isEmpty();
+        if (isListing) {
+            for (TopicState topic : image.topics()) {
+                // Clients of version 0 would list the internal topic as a user topic. Later clients need to know
+                // that it exists, to list groups, so they get at least its name.
+                if (topic.isInternal() ? request.actingVersion() > 0 : isVisible(caller, topic.name(), false)) {
+                    names.add(topic.name());
+                }
+            }
+        }
+        MetadataReplyEncoder.TopicsEncoder topics = reply.topicsCount(names.size());
+        for (String name : names) {
+            TopicState topic = image.topic(name).orElse(null);
+            if (isVisible(caller, name, !isListing && topic != null)) {
+                encode(topics.next(), name, topic, image, request.actingVersion());
+            } else {
+                // Clients of version 0 would retry any other code until they time out.
+                encodeFailure(
+                        topics.next(),
+                        name,
+                        request.actingVersion() > 0 ? ErrorCode.AUTHORIZATION_FAILED : ErrorCode.UNKNOWN_TOPIC);
+            }
+        }
+        reply.clusterId(image.clusterId());
+    }
+
+    private static void encode(
+            MetadataReplyEncoder.TopicsEncoder topics,
+            String name,
+            @Nullable TopicState topic,
+            ClusterImage image,
+            int version) {
+        if (topic == null) {
+            // Until a controller is known the topics may not be loaded, so the topic might exist.
+            boolean isIncomplete = image.controllerBroker() == ClusterImage.NO_CONTROLLER;
+            ErrorCode code = isIncomplete ? ErrorCode.COORDINATION_LOST : ErrorCode.UNKNOWN_TOPIC;
+            encodeFailure(topics, name, code);
+            return;
+        }
+        topics.code(ErrorCode.NONE.code())
+                .topicIdHigh(topic.topicId().getMostSignificantBits())
+                .topicIdLow(topic.topicId().getLeastSignificantBits());
+        List<PartitionId> ids = new ArrayList<>();
+        List<PartitionState> states = new ArrayList<>();
+        for (int number = 0; number < topic.partitions(); number++) {
+            PartitionId id = new PartitionId(topic.topicId(), number);
+            VersionedState state = image.partition(id).orElse(null);
+            if (state == null) {
+                // Clients need contiguous partitions from 0. The rest appear in a later reply.
+                break;
+            }
+            ids.add(id);
+            states.add(state.state());
+        }
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder partitions = topics.partitionsCount(ids.size());
+        boolean isGrowing = false;
+        for (int i = 0; i < ids.size(); i++) {
+            isGrowing |= topic.lacksReplicas(i, states.get(i));
+            encode(partitions.next(), ids.get(i).partition(), states.get(i));
+        }
+        Map<String, String> config = topic.config().toMap();
+        // Older clients would report the entry as a setting of the topic.
+        if (isGrowing && version > 1) {
+            config = new TreeMap<>(config);
+            config.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(GrowthScope.REPLICAS));
+        }
+        if (version > 2 && !image.offlineReasons().isEmpty()) {
+            config = withOfflineReasons(config, ids, image);
+        }
+        MetadataReplyEncoder.TopicsEncoder.SettingsEncoder settings = topics.settingsCount(config.size());
+        config.forEach((setting, value) -> settings.next().setting(setting).value(value));
+        topics.name(name);
+    }
+
+    private static void encode(
+            MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder partition, int number, PartitionState state) {
+        partition
+                .partition(number)
+                .leaderBroker(state.leader().broker())
+                .leaderIncarnation(state.leader().incarnation())
+                .leaderEpoch(state.leaderEpoch())
+                .partitionEpoch(state.partitionEpoch())
+                .minIsr((short) state.minIsr())
+                .durability(code(state.durability()));
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.IsrEncoder isr =
+                partition.isrCount(state.isr().size());
+        for (Replica replica : state.isr()) {
+            isr.next().broker(replica.broker()).incarnation(replica.incarnation());
+        }
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.ElrEncoder elr =
+                partition.elrCount(state.elr().size());
+        for (Replica replica : state.elr()) {
+            elr.next().broker(replica.broker()).incarnation(replica.incarnation());
+        }
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.AssignmentEncoder assignment =
+                partition.assignmentCount(state.assignment().size());
+        for (int broker : state.assignment()) {
+            assignment.next().broker(broker);
+        }
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.AddingEncoder adding =
+                partition.addingCount(state.adding().size());
+        for (int broker : state.adding()) {
+            adding.next().broker(broker);
+        }
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.RemovingEncoder removing =
+                partition.removingCount(state.removing().size());
+        for (int broker : state.removing()) {
+            removing.next().broker(broker);
+        }
+    }
+
+    private static Map<String, String> withOfflineReasons(
+            Map<String, String> config, List<PartitionId> ids, ClusterImage image) {
+        Map<String, StringJoiner> keys = new TreeMap<>();
+        for (PartitionId id : ids) {
+            String reason = image.offlineReasons().get(id);
+            if (reason != null) {
+                keys.computeIfAbsent(reason, text -> new StringJoiner(",", AdminSettings.OFFLINE_PREFIX, ""))
+                        .add(Integer.toString(id.partition()));
+            }
+        }
+        Map<String, String> all = new TreeMap<>(config);
+        keys.forEach((reason, key) -> all.put(key.toString(), reason));
+        return all;
+    }
+
+    private static short code(BrokerRegistration.Status status) {
+        return switch (status) {
+            case RUNNING -> 0;
+            case LEAVING -> 1;
+        };
+    }
+
+    private static short code(Durability durability) {
+        return switch (durability) {
+            // FSYNCING guarantees no more than REPLICATED.
+            case REPLICATED, FSYNCING -> 0;
+            case FSYNCED -> 1;
+        };
+    }
+
+    private static boolean isVisible(@Nullable Caller caller, String topic, boolean logDenial) {
+        if (caller == null) {
+            return true;
+        }
+        return logDenial
+                ? caller.check(Right.DESCRIBE, ResourceType.TOPIC, topic) == null
+                : caller.maySee(ResourceType.TOPIC, topic);
+    }
+
+    private static void encodeFailure(MetadataReplyEncoder.TopicsEncoder topics, String name, ErrorCode code) {
+        topics.code(code.code()).topicIdHigh(0).topicIdLow(0);
+        topics.partitionsCount(0);
+        topics.settingsCount(0);
+        topics.name(name);
+    }
+}

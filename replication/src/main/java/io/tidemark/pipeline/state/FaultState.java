@@ -1,0 +1,60 @@
+package io.tidemark.pipeline.state;
+
+import io.tidemark.log.CorruptLogException;
+import org.jspecify.annotations.Nullable;
+
+/** The faults that a lane has seen in one partition. The counts limit how often it logs a fault that repeats. */
+public final class FaultState {
+    private @Nullable CorruptLogException corruption;
+    private int corruptReads;
+    private int corruptReplies;
+    private int truncationRejectedIn = -1;
+    private boolean isTouched;
+
+    /** Keeps the first corruption that was found in the log, and returns whether this is that one. */
+    public boolean noteCorruption(CorruptLogException cause) {
+        if (corruption != null) {
+            return false;
+        }
+        corruption = cause;
+        return true;
+    }
+
+    /** Counts a corrupt read of the only in-sync replica, and returns the count. */
+    public int countCorruptRead() {
+        return ++corruptReads;
+    }
+
+    /** Counts a fetch reply with an invalid batch, and returns the count. */
+    public int countCorruptReply() {
+        return ++corruptReplies;
+    }
+
+    /** Returns whether this is the first truncation that the follower has rejected in the leader epoch. */
+    public boolean noteRejectedTruncation(int leaderEpoch) {
+        boolean isFirst = truncationRejectedIn != leaderEpoch;
+        truncationRejectedIn = leaderEpoch;
+        return isFirst;
+    }
+
+    public void markTouched() {
+        isTouched = true;
+    }
+
+    public void forgetTouch() {
+        isTouched = false;
+    }
+
+    public @Nullable CorruptLogException corruption() {
+        return corruption;
+    }
+
+    public int corruptReplies() {
+        return corruptReplies;
+    }
+
+    /** Returns whether the log's memory was used in this batch of work. */
+    public boolean isTouched() {
+        return isTouched;
+    }
+}
