@@ -3,7 +3,6 @@ package io.tidemark.pipeline;
 import com.lmax.disruptor.EventPoller;
 import io.tidemark.fetch.ConsumeService;
 import io.tidemark.fetch.FetchService;
-import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.FollowerFetcher;
 import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.fetch.PartitionMap;
@@ -14,10 +13,7 @@ import io.tidemark.pipeline.append.AppendStage;
 import io.tidemark.pipeline.append.FullLogs;
 import io.tidemark.pipeline.completion.CompletionStage;
 import io.tidemark.pipeline.completion.Rejections;
-import io.tidemark.pipeline.connection.ConnectionHandoff;
-import io.tidemark.pipeline.connection.ForwardedRequests;
 import io.tidemark.pipeline.connection.InboundConnection;
-import io.tidemark.pipeline.context.ConductorProxy;
 import io.tidemark.pipeline.context.LaneConfig;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneFaults;
@@ -39,21 +35,17 @@ import io.tidemark.pipeline.ring.LaneWaker;
 import io.tidemark.pipeline.ring.SocketRing;
 import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.text.LogText;
-import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
 import io.tidemark.transport.local.LocalAcceptor;
 import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
-import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +62,7 @@ import org.slf4j.LoggerFactory;
  * restarts the lane ({@link LaneRestart}). A coordinator contains its own exceptions. Any other exception is a bug and
  * fences the lane permanently: pending and later requests fail with INTERNAL, and the conductor is notified.
  */
-final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Requests {
+final class Lane implements LaneStatus, OffsetLookup.Requests {
     private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
     /** Bounds the loop in {@link #onBatchEnd}, where each round fences at least one log. */
     private static final int FAULT_ROUNDS_MAX = 100_000;
@@ -95,13 +87,12 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
     private final Transport transport;
     private final PartitionMap<LanePartition> partitions = new PartitionMap<>();
     private final PartitionMap<ServedPartition> served = new PartitionMap<>();
-    private final Long2ObjectHashMap<InboundConnection> connections = new Long2ObjectHashMap<>();
-    private final ArrayList<InboundConnection> toFlush = new ArrayList<>();
+
     private final FullLogs fullLogs;
     private final LaneRestart restart;
     private final LaneFence fence;
     private final RequestFailures requestFailures;
-    private final ForwardedRequests.Quota forwarded;
+    private final LaneConnections connections;
     private final LocalAcceptor<InboundConnection> localClients;
     private final AppendStage append;
     private final ProgressStage progress;
@@ -134,12 +125,13 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
         restart = new LaneRestart(faults, context.conductor());
         fence = new LaneFence(context, () -> failEverything(ErrorCode.INTERNAL));
         requestFailures = new RequestFailures(config.brokerId());
-        forwarded = new ForwardedRequests.Quota(
-                ConductorProxy.FORWARDED_MAX, context.handoff().lanes());
-        localClients = new LocalAcceptor<>(this::accept, transport.unwrap().replyMemory());
+
         loads = new LoadScheduler(loaders, ring.waker()::signalAllWhenBlocking, this::nowNs, LOG::warn);
         fetches = new FetchService(served, faults, loads, context.counters().fetchReplies(), context.throttle());
         consumes = new ConsumeService(served, faults, loads, config.limits().parkedConsumesMax());
+        connections = new LaneConnections(this, context, ring, fetches, consumes);
+        localClients =
+                new LocalAcceptor<>(connections::accept, transport.unwrap().replyMemory());
         barriers = new BarrierService(
                 served, fetches, context.lease(), config.limits().parkedConsumesMax());
         fetcher = new FollowerFetcher(config.fetch(), transport, new ReplicaEvents(this, context, ring, socketRing));
@@ -150,7 +142,7 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
                 context,
                 new SyncRequests(sync),
                 new OffsetLookup(loads, this));
-        completion = new CompletionStage(connections, context);
+        completion = new CompletionStage(connections::find, context);
         rejections = new Rejections(completion, consumes);
         service = context.service().create(context, transport, this::nowNs);
         producerTimers = new ProducerTimers(partitions, service, nowNs());
@@ -158,17 +150,8 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
         dispatcher = new RequestDispatcher(this, context, partitions, handshakes, barriers, service);
     }
 
-    /** Starts accepting connections. Only lane 0 binds a socket; the others return port 0. */
     InetSocketAddress listen() {
-        LaneConfig config = context.config();
-        context.handoff().open(config.lane(), new ConnectionHandoff.Endpoint(transport.unwrap(), this::accept));
-        return config.lane() == 0
-                ? transport.listen(config.host(), config.port(), this::accept)
-                : InetSocketAddress.createUnresolved(config.host(), 0);
-    }
-
-    private InboundConnection accept(Connection connection) {
-        return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax(), forwarded);
+        return connections.listen(transport);
     }
 
     /** Runs one duty cycle (sockets, ring, timers) and returns the work count. */
@@ -458,23 +441,27 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
         }
     }
 
-    @Override
-    public void onBatchEnd() {
+    /** Does the work that the events since the last call have made due, and flushes the replies. */
+    void onBatchEnd() {
         try {
             if (restart.isResetDue() && fenceCause == null) {
                 reset();
             }
             completeBatch();
             restart.finish();
-            flushAll();
+            connections.flushAll();
         } catch (OutOfMemoryError e) {
             restart.begin(e);
         }
     }
 
+    boolean isResetDue() {
+        return restart.isResetDue();
+    }
+
     private void reset() {
         // Replies may be missing, and clients retry at once on a new connection.
-        new ArrayList<>(connections.values()).forEach(InboundConnection::closeAfterReply);
+        connections.closeAll();
         consumes.failAll(ErrorCode.COORDINATION_LOST);
         restart.beginReset();
         ReplicationEvent event = socketRing.nextSlot();
@@ -515,26 +502,6 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
         }
     }
 
-    private void flushAll() {
-        for (int i = 0; i < toFlush.size(); i++) {
-            toFlush.get(i).flush();
-        }
-        toFlush.clear();
-    }
-
-    @Override
-    public void flushLater(InboundConnection connection) {
-        toFlush.add(connection);
-    }
-
-    /** Completes the reads that have waited for this socket. */
-    @Override
-    public void onWritable(InboundConnection connection) {
-        if (consumes.onWritable(connection)) {
-            onBatchEnd();
-        }
-    }
-
     @Override
     public boolean hasRoomForPending() {
         return completion.hasRoom();
@@ -545,14 +512,8 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
         return fenceCause;
     }
 
-    @Override
-    public void onAccepted(InboundConnection connection) {
-        connections.put(connection.connection().id(), connection);
-        context.counters().metrics().connections(connections.size());
-    }
-
-    @Override
-    public void onFrame(InboundConnection connection, Frame frame) {
+    /** The frame is valid only during the call. */
+    void onFrame(InboundConnection connection, Frame frame) {
         if (connection.isClosed()) {
             return;
         }
@@ -578,24 +539,6 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
         } catch (Throwable e) {
             event.drop();
             requestFailures.close(connection, e);
-        }
-    }
-
-    @Override
-    public void onClosed(InboundConnection connection) {
-        connections.remove(connection.connection().id());
-        context.counters().metrics().connections(connections.size());
-        if (connection.hasPendingRequests() && !restart.isResetDue()) {
-            consumes.onClosed(connection);
-        }
-        loads.onClosed(connection.connection());
-        FetchSession session = connection.session();
-        if (session != null) {
-            fetches.close(session);
-        }
-        boolean isOfBroker = session != null || connection.role() == Role.CONTROLLER;
-        if (isOfBroker && !ring.isStopped()) {
-            context.conductor().connectionLost(connection.broker(), connection.incarnation());
         }
     }
 
@@ -645,7 +588,7 @@ final class Lane implements InboundConnection.Owner, LaneStatus, OffsetLookup.Re
             LaneCleanup.run(context.config(), append::onClose, progress::onClose);
         }
         failEverything(ErrorCode.BROKER_CLOSING);
-        flushAll();
+        connections.flushAll();
         LaneCleanup.run(context.config(), localClients::close);
         transport.close();
     }

@@ -4,10 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.pipeline.connection.ForwardedRequests;
 import io.tidemark.pipeline.connection.InboundConnection;
-import io.tidemark.pipeline.progress.SyncAgent;
-import io.tidemark.pipeline.ring.LaneProxy;
-import io.tidemark.pipeline.ring.LaneRing;
-import io.tidemark.pipeline.ring.LaneWaker;
 import io.tidemark.pipeline.state.Acknowledgement;
 import io.tidemark.pipeline.state.PendingReplies;
 import io.tidemark.watchdog.TestSeed;
@@ -52,15 +48,9 @@ class PendingRepliesTest {
             LaneClient client = cluster.client();
             client.connect("node1", cluster.node(1).transport().port());
             cluster.run();
-            LaneRing ring = new LaneRing(8, new LaneWaker());
-            Lane lane = new Lane(
-                    cluster.node(1).context(),
-                    ring,
-                    cluster.network.open("beside"),
-                    new SyncAgent("sync", new LaneProxy(ring), () -> 0),
-                    Runnable::run);
+            // The queue only stores the connection, so that needs no lane.
             InboundConnection source =
-                    new InboundConnection(lane, client.connection(), 1, new ForwardedRequests.Quota(2, 1));
+                    new InboundConnection(null, client.connection(), 1, new ForwardedRequests.Quota(2, 1));
             PendingReplies pending = new PendingReplies();
             List<Waiting> model = new ArrayList<>();
             long end = 0;

@@ -3,4 +3,3 @@
 package io.tidemark.pipeline;
 
 import org.jspecify.annotations.NullMarked;
-

@@ -15,10 +15,10 @@ import io.tidemark.wire.ErrorCode;
  * Decides conditional appends. Every batch has its own sequence number and rejected ones leave gaps, so the number
  * identifies a retry but need not continue the previous one. Owned by the append stage.
  *
- * <p>A mismatch waits like an acknowledgement until the log end is committed. Until then the winning batch could
- * be truncated, and an earlier attempt of the rejected one could take its place. The outcome is OFFSET_MISMATCH if
- * another batch has the expected offset, so that no attempt can ever be stored. It is OFFSET_OUT_OF_RANGE if the log has
- * no batch at that offset.
+ * <p>A mismatch waits like an acknowledgement until the log end is committed. Until then the winning batch could be
+ * truncated, and an earlier attempt of the rejected one could take its place. The outcome is OFFSET_MISMATCH if another
+ * batch has the expected offset, so that no attempt can ever be stored. It is OFFSET_OUT_OF_RANGE if the log has no
+ * batch at that offset.
  */
 final class AppendConditions {
     private final LogSlice slice = new LogSlice();

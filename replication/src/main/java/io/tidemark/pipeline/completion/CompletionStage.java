@@ -21,7 +21,7 @@ import io.tidemark.wire.RecordError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.agrona.collections.Long2ObjectHashMap;
+import java.util.function.LongFunction;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +37,7 @@ public final class CompletionStage {
     /** The slots that queues may keep after they have grown, about 0.9 MiB. */
     private static final int GROWN_SLOTS_KEPT_MAX = 16 * 1024;
 
-    private final Long2ObjectHashMap<InboundConnection> connections;
+    private final LongFunction<@Nullable InboundConnection> connections;
     private final LeaseRule lease;
     private final LaneCounters counters;
     private final NanoClock clock;
@@ -49,7 +49,7 @@ public final class CompletionStage {
     private long deadlineNs = NO_DEADLINE;
     private long leaseRetryNs = NO_DEADLINE;
 
-    public CompletionStage(Long2ObjectHashMap<InboundConnection> connections, LaneContext context) {
+    public CompletionStage(LongFunction<@Nullable InboundConnection> connections, LaneContext context) {
         this.connections = connections;
         this.lease = context.lease();
         this.counters = context.counters();
@@ -339,7 +339,7 @@ public final class CompletionStage {
     }
 
     private void onReply(ReplicationEvent event) {
-        InboundConnection target = connections.get(event.command.connectionId());
+        InboundConnection target = connections.apply(event.command.connectionId());
         byte[] bytes = event.command.reply();
         if (target == null) {
             return;

@@ -3,8 +3,8 @@ package io.tidemark.pipeline.event;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The input of an OFFSETS or DELETE_RECORDS event. The request dispatcher fills it. A search by time fills it again when
- * it has finished, because the request then passes the stages a second time.
+ * The input of an OFFSETS or DELETE_RECORDS event. The request dispatcher fills it. A search by time fills it again
+ * when it has finished, because the request then passes the stages a second time.
  */
 public final class OffsetsRequest {
     /** A search by time that has finished on another thread. */

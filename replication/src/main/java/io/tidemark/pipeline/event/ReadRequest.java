@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The input of a FETCH or CONSUME event. The request dispatcher fills it with one of its shared decoders, which is valid
- * only during the event.
+ * The input of a FETCH or CONSUME event. The request dispatcher fills it with one of its shared decoders, which is
+ * valid only during the event.
  */
 public final class ReadRequest {
     private @Nullable FetchRequestDecoder fetch;

@@ -1,6 +1,6 @@
 /**
- * The events of a lane. Start at {@code ReplicationEvent}, which is a slot of a ring. Its publisher fills one input part,
- * which the stages only read. Each result part has one stage as its writer.
+ * The events of a lane. Start at {@code ReplicationEvent}, which is a slot of a ring. Its publisher fills one input
+ * part, which the stages only read. Each result part has one stage as its writer.
  *
  * <pre>
  * part             written by

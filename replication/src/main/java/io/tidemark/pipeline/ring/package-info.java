@@ -1,6 +1,7 @@
 /**
  * A lane's two Disruptor rings. {@code SocketRing} carries the events that the lane publishes itself, and {@code
- * LaneRing} those of other threads, which use {@code LaneProxy}. {@code StagedRing} gates each stage on the one before it.
+ * LaneRing} those of other threads, which use {@code LaneProxy}. {@code StagedRing} gates each stage on the one before
+ * it.
  *
  * <p>Internal: not part of the API.
  */
