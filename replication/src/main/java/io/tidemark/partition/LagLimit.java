@@ -22,10 +22,6 @@ public record LagLimit(long maxNs, long maxRecords) {
         }
     }
 
-    public static LagLimit ofTime(long maxNs) {
-        return new LagLimit(maxNs, NO_LIMIT);
-    }
-
     long burstNs() {
         return maxNs / BURST_DIVISOR;
     }

@@ -130,7 +130,7 @@ final class LaneNode {
                 0,
                 "node" + id,
                 0,
-                LagLimit.ofTime(LaneCluster.LAG_NS),
+                new LagLimit(LaneCluster.LAG_NS, LagLimit.NO_LIMIT),
                 settings.limits(),
                 settings.fetch(),
                 1 << 20);

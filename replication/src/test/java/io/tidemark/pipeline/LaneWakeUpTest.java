@@ -236,7 +236,7 @@ class LaneWakeUpTest {
                         0,
                         "127.0.0.1",
                         0,
-                        LagLimit.ofTime(LaneCluster.LAG_NS),
+                        new LagLimit(LaneCluster.LAG_NS, LagLimit.NO_LIMIT),
                         LaneLimits.defaults(),
                         FetchConfig.defaults(),
                         1 << 20),

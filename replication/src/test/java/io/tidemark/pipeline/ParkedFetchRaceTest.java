@@ -104,7 +104,7 @@ class ParkedFetchRaceTest {
                             0,
                             "127.0.0.1",
                             0,
-                            LagLimit.ofTime(TimeUnit.MILLISECONDS.toNanos(FOREVER_MS)),
+                            new LagLimit(TimeUnit.MILLISECONDS.toNanos(FOREVER_MS), LagLimit.NO_LIMIT),
                             limits(),
                             fetches(),
                             1 << 20),
