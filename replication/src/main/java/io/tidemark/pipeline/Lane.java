@@ -51,7 +51,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data path: connects the three stages and contains their failures. Owned by the lane's thread.
+ * The data path: connects the three stages and isolates their failures. Owned by the lane's thread.
  *
  * <p>Every event passes the stages in order, through one of two rings: {@link LaneRing} from other threads and {@link
  * SocketRing} from this one. All stages finish a batch of one ring before either ring is polled again, so each stage

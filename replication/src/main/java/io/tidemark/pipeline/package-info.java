@@ -1,7 +1,7 @@
 /**
  * The broker's data path. A lane is one thread that owns some of a broker's partitions. It polls its sockets and its
  * ring, and passes each event through three stages: append, progress and completion. Start at {@code Lane}, which
- * connects the subpackages and contains their failures. {@link io.tidemark.pipeline.LaneAgent} runs it.
+ * connects the subpackages and isolates their failures. {@link io.tidemark.pipeline.LaneAgent} runs it.
  *
  * <p>A subpackage uses only those on lower lines of this list. The stages do not use each other.
  *

@@ -3,11 +3,13 @@ package io.tidemark.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaFieldAccess;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -99,6 +101,15 @@ class LaneStructureTest {
                             .collect(Collectors.toCollection(TreeSet::new)));
         });
         assertEquals(expected, found);
+        for (String whole : List.of("event.ReplicationEvent", "state.LanePartition")) {
+            classes.get(ROOT + whole).getFields().stream()
+                    .filter(field -> field.getModifiers().contains(JavaModifier.FINAL)
+                            && field.getRawType().getName().startsWith(ROOT)
+                            && !field.getRawType().isRecord())
+                    .forEach(part -> assertTrue(
+                            WRITERS.containsKey(nameOf(part.getRawType())),
+                            "list the writers of " + part.getFullName()));
+        }
     }
 
     // Users configure these names, so they do not follow the classes into subpackages.

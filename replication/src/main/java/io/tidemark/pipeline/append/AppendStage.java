@@ -11,7 +11,7 @@ import io.tidemark.pipeline.event.ReplicationEvent;
 import io.tidemark.pipeline.state.LanePartition;
 
 /**
- * The first stage, and the only writer of logs and producer tables. {@link LeaderAppends} and {@link FollowerAppends}
+ * The first stage, and the only one that writes logs. {@link LeaderAppends} and {@link FollowerAppends}
  * change the logs, and {@link RoleChanges} decides which of the two may do so.
  */
 public final class AppendStage {

@@ -1,7 +1,7 @@
 /**
- * The first stage. Only it appends to logs, truncates them, and changes producer tables. It also derives this broker's
- * role from each partition state. It writes an event's {@code AppendResult} and {@code StateChange}, and a partition's
- * {@code AppendState}. Start at {@code AppendStage}.
+ * The first stage, and the only one that appends to logs, truncates them, and notes batches in producer tables. It also
+ * derives this broker's role from each partition state. It writes an event's {@code AppendResult} and {@code
+ * StateChange}, and a partition's {@code AppendState}. Start at {@code AppendStage}.
  *
  * <p>Internal: not part of the API.
  */

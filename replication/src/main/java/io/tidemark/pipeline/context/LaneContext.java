@@ -12,8 +12,8 @@ import org.agrona.concurrent.NanoClock;
 /**
  * The configuration and services shared by a lane's stages. All are called on the lane's thread.
  *
- * @param clock monotonic; read once per duty cycle
- * @param image supplies the data for metadata replies
+ * @param clock monotonic
+ * @param image supplies the cluster's metadata
  */
 public record LaneContext(
         LaneConfig config,

@@ -4,7 +4,7 @@
  *
  * <pre>
  * part             written by
- * ProduceRequest   RequestDispatcher; Lane, for a batch of its own coordinator
+ * ProduceRequest   RequestDispatcher; Lane, for a batch of the lane's group coordinator
  * ReadRequest      RequestDispatcher
  * OffsetsRequest   RequestDispatcher; TimeLookup, for the second pass of a search
  * FetchReply       ReplicaEvents, for the follower's fetcher

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the requests of one client that is subject to the authorizer, and replies to those that it denies. It runs
- * before a request is queued or forwarded, and a request type without a rule closes the connection. Owned by the lane.
+ * before a request becomes an event or is forwarded, and a request type without a rule closes the connection. Owned by
+ * the lane.
  */
 final class RequestAuthorization implements InboundConnection.Authorization {
     private static final short DENIED = ErrorCode.AUTHORIZATION_FAILED.code();

@@ -48,7 +48,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Dispatches frames from accepted connections. {@link #onFrame} has one case for each type of request. A case turns the
- * request into an event, replies to it at once, or forwards it to the conductor. Owned by the lane.
+ * request into an event, replies to it at once, passes it to a service, or forwards it to the conductor. Owned by the
+ * lane.
  */
 public final class RequestDispatcher {
     private static final int WRITER_BYTES_KEPT_MAX = 256 * 1024;

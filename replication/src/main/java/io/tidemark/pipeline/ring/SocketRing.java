@@ -6,8 +6,8 @@ import com.lmax.disruptor.YieldingWaitStrategy;
 import io.tidemark.pipeline.event.ReplicationEvent;
 
 /**
- * The ring for events that a lane produces itself: requests and fetch replies from its sockets, and log failures. Owned
- * by the lane's thread.
+ * The ring for events that a lane produces itself: requests and fetch replies from its sockets, its service's batches,
+ * finished searches, and failures. Owned by the lane's thread.
  *
  * <p>It is separate from {@link LaneRing}, where the lane could have to wait for a free slot or for another thread to
  * publish an earlier one. Events refer to the transport's receive buffer, so each is drained as soon as it is

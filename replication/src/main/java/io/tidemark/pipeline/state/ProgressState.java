@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the progress stage knows of a partition: its state machine as leader or follower, and its high watermark.
  *
- * <p>Other stages read two things here. The completion stage reads the high watermark, which only grows within an
- * epoch. The append stage asks the leader whether it is handing over, which no event in a batch of produce requests can
- * change.
+ * <p>Other stages may read it, although this stage can be at another event. The completion stage reads the high
+ * watermark, which only grows within an epoch, and the state. The append stage asks the leader whether it is handing
+ * over, and the follower where to truncate. No event in the same batch can change those answers. Between events, {@code
+ * FullLogs} tells the leader of a full disk.
  */
 public final class ProgressState {
     private @Nullable PartitionState state;
