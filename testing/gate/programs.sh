@@ -56,6 +56,29 @@ want_from_conda() { # want_from_conda COMMAND NAME PACKAGE VERSION
 install_weed() { want_from_conda weed SeaweedFS seaweedfs 4.18; }
 install_minio() { want_from_conda minio MinIO minio-server 2025.01.20; }
 
+is_newer_jdk() { # is_newer_jdk DIRECTORY: whether it is a JDK 25 or newer
+  [ -x "$1/bin/java" ] && grep -qsE '^JAVA_VERSION="(2[5-9]|[3-9][0-9])' "$1/release"
+}
+
+# PackagingIT also runs its applications on a JDK that warns about native code and sun.misc.Unsafe. Sets host_jdk.
+find_newer_jdk() {
+  local home installed=$PWD/target/openjdk
+  [[ ${options[*]-} != *-Dtidemark.host.jdk=* ]] || return 0
+  for home in "${JAVA_HOME:-}" /usr/lib/jvm/* /usr/java/* /opt/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home \
+    ~/.sdkman/candidates/java/* ~/.jdks/* "$installed/lib/jvm"; do
+    if is_newer_jdk "$home"; then host_jdk=$home && return; fi
+  done
+  if has micromamba; then
+    echo "verify: installing JDK 25 in target/openjdk ..." >&2
+    micromamba create -q -y -p "$installed" -c conda-forge openjdk=25 >&2 || rm -rf "$installed"
+  fi
+  if is_newer_jdk "$installed/lib/jvm"; then
+    host_jdk=$installed/lib/jvm
+  else
+    continue_without "a JDK 25 or newer" "give its directory in -Dtidemark.host.jdk=DIR, or install micromamba, which gets one from conda-forge"
+  fi
+}
+
 install_test_programs() {
   install_build_programs
   need etcd etcd-server
@@ -63,8 +86,11 @@ install_test_programs() {
   [[ ${options[*]-} == *-Dtidemark.chromium=* ]] || want chromium chromium
   want kcat kcat
   install_weed
-  # Only slow tests that are no samples use it.
-  [[ $mode == gate || $mode == quick ]] || install_minio
+  # Only slow tests that are no samples use these.
+  if [[ $mode != gate && $mode != quick ]]; then
+    install_minio
+    find_newer_jdk
+  fi
 }
 
 install_windows_programs() {

@@ -13,6 +13,8 @@
   <name>Tidemark integration tests</name>
   <description>Runs the packaged artifacts inside host applications</description>
   <properties>
+    <!-- The directory of a JDK 25 or newer, on which the hosts also run. ./verify looks for one. -->
+    <tidemark.host.jdk>none</tidemark.host.jdk>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
@@ -38,6 +40,11 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-junit</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-coordination-api</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
@@ -52,6 +59,9 @@
           <cloneProjectsTo>${project.build.directory}/it</cloneProjectsTo>
           <settingsFile>../../replication/src/it/settings.xml</settingsFile>
           <localRepositoryPath>${project.build.directory}/local-repo</localRepositoryPath>
+          <filterProperties>
+            <host.jdk>${tidemark.host.jdk}</host.jdk>
+          </filterProperties>
           <streamLogsOnFailures>true</streamLogsOnFailures>
           <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</mavenOpts>
           <environmentVariables>

@@ -8,6 +8,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <modules>
+    <module>plain</module>
     <module>modular</module>
     <module>spring-boot</module>
     <module>netty42</module>
@@ -46,14 +47,6 @@
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
-          <configuration>
-            <archive>
-              <manifestEntries>
-                <Add-Exports>java.base/jdk.internal.misc</Add-Exports>
-                <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-              </manifestEntries>
-            </archive>
-          </configuration>
         </plugin>
       </plugins>
     </pluginManagement>

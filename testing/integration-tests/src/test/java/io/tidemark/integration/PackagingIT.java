@@ -14,6 +14,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.watchdog.OptionalProgram;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -25,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,19 +40,37 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the CLI archive, and the applications in {@code src/it/hosts} against real ZooKeeper and etcd servers. {@code
- * -Dtidemark.host.jdk=DIR} runs them on another JDK.
+ * Runs the CLI archive, and the applications in {@code src/it/hosts} against real ZooKeeper and etcd servers. Some
+ * also run on the JDK 25 or newer that {@code -Dtidemark.host.jdk=DIR} names.
  */
 @Tag("slow")
 final class PackagingIT {
     private static final String VERSION = System.getProperty("tidemark.version");
-    private static final String JDK = System.getProperty("tidemark.host.jdk", System.getProperty("java.home"));
+    private static final String JDK = System.getProperty("java.home");
     private static final Path HOSTS = Path.of("target/it/hosts").toAbsolutePath();
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final List<ChildProcess> SERVERS = new ArrayList<>();
+    private static final Pattern WARNING = Pattern.compile("(?m)^(WARNING: |.* VM warning: ).*");
+
+    private enum Jdk {
+        BUILD,
+        /** Warns about native code and {@code sun.misc.Unsafe}. */
+        NEWER;
+
+        /** Skips the test if the machine lacks this JDK. */
+        String java() {
+            String home = this == BUILD ? JDK : System.getProperty("tidemark.host.jdk");
+            if (home == null) {
+                home = Runtime.version().feature() >= 25 ? JDK : "JDK-25-or-newer";
+            }
+            return OptionalProgram.require(home + "/bin/java", "give a JDK's directory in -Dtidemark.host.jdk=DIR")
+                    .toString();
+        }
+    }
 
     @TempDir
     static Path directory;
@@ -103,17 +123,19 @@ final class PackagingIT {
 
     /** Boot 3 comes first, because it is the only host with Netty 4.1, and other tests start Boot 4. */
     static Stream<Arguments> springBootHosts() {
-        return Stream.of(Arguments.of("boot3", "4.1."), Arguments.of("boot4", "4.2."))
+        return Stream.of(Jdk.values())
+                .flatMap(jdk -> Stream.of(Arguments.of("boot3", "4.1.", jdk), Arguments.of("boot4", "4.2.", jdk)))
                 .limit(Boolean.getBoolean("tidemark.long") ? Long.MAX_VALUE : 1);
     }
 
     @ParameterizedTest
     @MethodSource("springBootHosts")
-    void shouldRunInASpringBootFatJar(String host, String netty) throws Exception {
+    void shouldRunInASpringBootFatJar(String host, String netty, Jdk jdk) throws Exception {
         String output = runWithEachBackEnd(
-                host,
+                jdk,
+                host + jdk,
                 "-Xmx128m",
-                "-Dtidemark.data-directory=" + directory.resolve(host),
+                "-Dtidemark.data-directory=" + directory.resolve(host + jdk),
                 "-jar",
                 HOSTS + "/spring-boot/" + host + "/target/host.jar");
 
@@ -162,21 +184,75 @@ final class PackagingIT {
         assertTrue(host.awaitEnd(TIMEOUT), host::tail);
     }
 
-    /** Only {@code -jar} reads the flag from the manifest. */
-    @Test
-    void shouldNameTheMissingFlagInSpringBoot() throws Exception {
-        String output = run(
-                List.of(
-                        JDK + "/bin/java",
-                        "-XX:TieredStopAtLevel=1",
-                        "-Dtidemark.data-directory=" + directory.resolve("no-flag"),
-                        "-Dspring.main.web-application-type=none",
-                        "--class-path=" + HOSTS + "/spring-boot/boot4/target/host.jar",
-                        "org.springframework.boot.loader.launch.JarLauncher"),
-                1);
+    /** The build of the hosts has run these tests. */
+    @ParameterizedTest
+    @EnumSource
+    void shouldRunUnderSurefireWithoutOptions(Jdk jdk) throws Exception {
+        String version = run(List.of(jdk.java(), "-version")).replaceFirst("(?s).*?version \"(\\d+).*", "$1");
+        List<String> runs = Pattern.compile("(?s)T E S T S.*?Results:")
+                .matcher(Files.readString(HOSTS.resolve("build.log")))
+                .results()
+                .map(MatchResult::group)
+                .filter(output -> output.contains("ran on JDK " + version))
+                .toList();
 
-        assertTrue(output.contains("Pass --add-exports java.base/jdk.internal.misc=ALL-UNNAMED"), output);
-        assertFalse(output.contains("\tat "), output);
+        assertFalse(runs.isEmpty(), "see " + HOSTS.resolve("build.log"));
+        for (String output : runs) {
+            assertTrue(output.contains("Tests run: 4, Failures: 0, Errors: 0, Skipped: 0"), output);
+            assertNoWarning(output);
+        }
+    }
+
+    /** The jar also relocates Agrona. */
+    @ParameterizedTest
+    @EnumSource
+    void shouldRunFromAMergedJarWithoutOptions(Jdk jdk) throws Exception {
+        String output = run(java(jdk, "-jar", HOSTS + "/plain/target/merged.jar"));
+
+        assertTrue(output.contains("passed 4"), output);
+        assertNoWarning(output);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldRunOnTheModulePathWithoutOptions(Jdk jdk) throws Exception {
+        String path = HOSTS + "/plain/target/host.jar" + File.pathSeparator + HOSTS + "/plain/target/dependency";
+
+        String output = run(java(jdk, "--module-path=" + path, "--module=example.plain/example.plain.Uses"));
+
+        assertTrue(output.contains("passed 4"), output);
+        assertNoWarning(output);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldLetAnyClassBeTheFirstWithoutOptions(Jdk jdk) throws Exception {
+        String classPath =
+                System.getProperty("java.class.path") + File.pathSeparator + HOSTS + "/plain/target/dependency/*";
+        List<String> command = java(jdk, "-cp", classPath, FirstUse.class.getName());
+        List<String> jars = Stream.of(
+                        "log-storage",
+                        "coordination-api",
+                        "coordination-zk",
+                        "coordination-etcd",
+                        "replication",
+                        "extras/kafka",
+                        "extras/remote-s3",
+                        "extras/junit",
+                        "extras/statemachine",
+                        "extras/spring-boot-starter")
+                .map(module -> jarFile(module, "").toString())
+                .toList();
+        command.addAll(jars);
+
+        String output = run(command);
+
+        assertEquals(
+                jars.size(),
+                output.lines()
+                        .filter(line -> line.matches("initialized [1-9].*"))
+                        .count(),
+                output);
     }
 
     @Test
@@ -193,13 +269,30 @@ final class PackagingIT {
 
     @Test
     void shouldRunBesideNetty42InAMergedJar() throws Exception {
-        String output = runWithEachBackEnd("netty", "-jar", HOSTS + "/netty42/target/host.jar");
+        String output = runWithEachBackEnd(Jdk.BUILD, "netty", "-jar", HOSTS + "/netty42/target/host.jar");
 
         assertNativeEpoll("host", output);
     }
 
+    /** The flag that releases up to 0.4 needed still works. */
     @Test
-    void shouldRunOnTheModulePathWithBackEndsOnTheClassPath() throws Exception {
+    void shouldRunOnTheModulePathWithTheFlag() throws Exception {
+        runModular(Jdk.BUILD, "--add-exports=java.base/jdk.internal.misc=org.agrona");
+    }
+
+    /** The JVM warns only about the first caller, and etcd is the last back end. */
+    @Test
+    void shouldWarnOnlyAboutTheLibrariesOfGrpc() throws Exception {
+        String output = runModular(Jdk.NEWER);
+
+        assertNoWarning(output.substring(0, output.indexOf("consumed zk://")));
+        output.lines()
+                .filter(line -> line.contains(" has been called by "))
+                .forEach(line -> assertTrue(line.matches(".* by (io\\.grpc|com\\.google)\\..*"), line));
+    }
+
+    /** Puts the back ends on the class path. */
+    private static String runModular(Jdk jdk, String... options) throws Exception {
         String modules = "(tidemark-(replication|log|coordination-api)|agrona|disruptor|jackson|slf4j|jspecify).*";
         Map<Boolean, String> paths;
         try (Stream<Path> jars = Files.list(HOSTS.resolve("modular/target/dependency"))) {
@@ -208,12 +301,13 @@ final class PackagingIT {
                     Collectors.mapping(Path::toString, Collectors.joining(File.pathSeparator))));
         }
 
-        runWithEachBackEnd(
-                "modular",
-                "--add-exports=java.base/jdk.internal.misc=org.agrona",
+        List<String> arguments = new ArrayList<>(List.of(options));
+        Collections.addAll(
+                arguments,
                 "--module-path=" + HOSTS + "/modular/target/host.jar" + File.pathSeparator + paths.get(true),
                 "--class-path=" + paths.get(false),
                 "--module=example.modular/example.RoundTrip");
+        return runWithEachBackEnd(jdk, "modular" + jdk, arguments.toArray(String[]::new));
     }
 
     @Test
@@ -356,18 +450,35 @@ final class PackagingIT {
     }
 
     private static ZipFile jar(String module, String suffix) throws IOException {
-        return new ZipFile("../../" + module + "/target/tidemark-" + module + "-" + VERSION + suffix + ".jar");
+        return new ZipFile(jarFile(module, suffix).toFile());
     }
 
-    private static String runWithEachBackEnd(String cluster, String... arguments) throws Exception {
-        List<String> uris = List.of("local:", "zk://" + zooKeeper + "/" + cluster, "etcd://" + etcd + "/" + cluster);
+    private static Path jarFile(String module, String suffix) {
+        String name = "tidemark-" + Path.of(module).getFileName() + "-" + VERSION + suffix + ".jar";
+        return Path.of("../..", module, "target", name).toAbsolutePath();
+    }
+
+    /** The options that this adds only make the run shorter, and keep its files in the test's directory. */
+    private static List<String> java(Jdk jdk, String... arguments) {
         List<String> command =
-                new ArrayList<>(List.of(JDK + "/bin/java", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory));
+                new ArrayList<>(List.of(jdk.java(), "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory));
         command.addAll(List.of(arguments));
+        return command;
+    }
+
+    private static void assertNoWarning(String output) {
+        assertFalse(WARNING.matcher(output).find(), output);
+    }
+
+    private static String runWithEachBackEnd(Jdk jdk, String cluster, String... arguments) throws Exception {
+        List<String> uris = List.of("local:", "zk://" + zooKeeper + "/" + cluster, "etcd://" + etcd + "/" + cluster);
+        List<String> command = java(jdk, arguments);
         command.addAll(uris);
         String output = run(command);
         uris.forEach(uri -> assertTrue(output.contains("consumed " + uri), output));
-        assertNativeEpoll("tidemark", output);
+        if (jdk == Jdk.BUILD && Runtime.version().feature() < 24) {
+            assertNativeEpoll("tidemark", output);
+        }
         return output;
     }
 
@@ -377,17 +488,14 @@ final class PackagingIT {
         assertEquals(supported, output.contains(owner + " epoll=true"), output);
     }
 
+    /** Returns the command's output, and fails unless it succeeds. */
     private static String run(List<String> command) throws Exception {
-        return run(command, 0);
-    }
-
-    /** Returns the command's output, and fails unless it exits with the status. */
-    private static String run(List<String> command, int status) throws Exception {
         Path log = Files.createTempFile(directory, "output", ".log");
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
+        builder.environment().keySet().removeAll(List.of("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS"));
         builder.environment().put("JAVA_HOME", JDK);
         builder.environment().put("TIDEMARK_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
         Process process = builder.start();
@@ -395,7 +503,7 @@ final class PackagingIT {
             boolean ended = process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             String output = Files.readString(log);
             assertTrue(ended, () -> command + " timed out:\n" + output);
-            assertEquals(status, process.exitValue(), () -> command + " failed:\n" + output);
+            assertEquals(0, process.exitValue(), () -> command + " failed:\n" + output);
             return output;
         } finally {
             process.destroyForcibly();

@@ -1,0 +1,4 @@
+package example.plain;
+
+/** Runs the tests under Surefire. */
+class UsesTest extends Uses {}
