@@ -87,48 +87,50 @@ public final class RecordFields {
         if (limit - index < PREFIX_BYTES_MAX) {
             return UNCOMMON;
         }
-        long at = address + index;
-        int length = RawMemory.getByte(memory, at++);
+        final long start = address + index;
+        final long ahead = RawMemory.readAhead(memory, start);
+        int at = 0;
+        int length = RawMemory.getByte(memory, start, at++, ahead);
         if (length < 0) {
-            length = (length & 0x7f) | RawMemory.getByte(memory, at++) << 7;
+            length = (length & 0x7f) | RawMemory.getByte(memory, start, at++, ahead) << 7;
         }
         // A negative length has its lowest bit set, and is rejected below.
-        final long end = at++ + (length >> 1);
-        int timestamp = RawMemory.getByte(memory, at++);
+        final int end = at++ + (length >> 1);
+        int timestamp = RawMemory.getByte(memory, start, at++, ahead);
         if (timestamp < 0) {
-            timestamp = (timestamp & 0x7f) | RawMemory.getByte(memory, at++) << 7;
+            timestamp = (timestamp & 0x7f) | RawMemory.getByte(memory, start, at++, ahead) << 7;
         }
-        int offset = RawMemory.getByte(memory, at++);
+        int offset = RawMemory.getByte(memory, start, at++, ahead);
         if (offset < 0) {
-            offset = (offset & 0x7f) | RawMemory.getByte(memory, at++) << 7;
+            offset = (offset & 0x7f) | RawMemory.getByte(memory, start, at++, ahead) << 7;
         }
-        final int key = RawMemory.getByte(memory, at++);
-        final long keyAt = at;
+        final int key = RawMemory.getByte(memory, start, at++, ahead);
+        final int keyAt = at;
         if (key > 1) {
             at += key >> 1;
         }
-        if ((length | timestamp | offset | key | -(length & 1)) < 0 || end > address + limit || end - at < 2) {
+        if ((length | timestamp | offset | key | -(length & 1)) < 0 || end > limit - index || end - at < 2) {
             return UNCOMMON;
         }
-        int value = RawMemory.getByte(memory, at++);
+        int value = RawMemory.getByte(memory, start, at++, ahead);
         if (value < 0) {
-            value = (value & 0x7f) | RawMemory.getByte(memory, at++) << 7;
+            value = (value & 0x7f) | RawMemory.getByte(memory, start, at++, ahead) << 7;
         }
         if (value < 0
                 || Math.min(decode(key), decode(value)) < -1
                 || value >> 1 != end - 1 - at
-                || (!(isTrusted && end - at > LONG_VALUE_BYTES) && RawMemory.getByte(memory, end - 1) != 0)) {
+                || (!(isTrusted && end - at > LONG_VALUE_BYTES) && RawMemory.getByte(memory, start + end - 1) != 0)) {
             return UNCOMMON;
         }
         timestampDelta = decode(timestamp);
         offsetDelta = decode(offset);
-        keyOffset = (int) (keyAt - address);
+        keyOffset = index + keyAt;
         keyLength = decode(key);
-        valueOffset = (int) (at - address);
+        valueOffset = index + at;
         valueLength = decode(value);
-        headersOffset = (int) (end - address);
+        headersOffset = index + end;
         headersCount = 0;
-        return (int) (end - address);
+        return index + end;
     }
 
     private static int decode(int zigZag) {

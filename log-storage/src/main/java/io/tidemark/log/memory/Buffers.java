@@ -72,14 +72,12 @@ public final class Buffers {
         return wrap(bytes, 0, bytes.capacity());
     }
 
-    /** Unlike a buffer's own {@code wrap}, this allows one thread to change the limit while another uses the view. */
     public static MutableDirectBuffer wrap(ByteBuffer bytes, int index, int length) {
         if (IS_UNSAFE) {
             return new UnsafeBuffer(bytes, index, length);
         }
         final SafeBuffer buffer = new SafeBuffer();
         buffer.wrap(bytes, index, length);
-        buffer.detach();
         return buffer;
     }
 

@@ -3,7 +3,10 @@ package io.tidemark.log.memory;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.MappedByteBuffer;
+import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,29 +20,80 @@ public final class RawMemory {
     private RawMemory() {}
 
     public static @Nullable Object base(DirectBuffer buffer) {
-        return Buffers.IS_UNSAFE ? buffer.byteArray() : buffer;
+        if (Buffers.IS_UNSAFE) {
+            return buffer.byteArray();
+        }
+        return buffer instanceof SafeBuffer safe ? safe.memory() : buffer;
     }
 
     public static long address(DirectBuffer buffer) {
-        return Buffers.IS_UNSAFE ? buffer.addressOffset() : 0;
+        if (Buffers.IS_UNSAFE) {
+            return buffer.addressOffset();
+        }
+        return buffer instanceof SafeBuffer safe ? safe.wrapAdjustment() : 0;
     }
 
     public static byte getByte(@Nullable Object base, long address) {
-        return Buffers.IS_UNSAFE
-                ? Unchecked.getByte(base, address)
-                : ((DirectBuffer) java.util.Objects.requireNonNull(base)).getByte((int) address);
+        if (Buffers.IS_UNSAFE) {
+            return Unchecked.getByte(base, address);
+        }
+        if (base instanceof byte[] array) {
+            return array[(int) address];
+        }
+        return base instanceof MappedByteBuffer direct
+                ? direct.get((int) address)
+                : other(base, address, Byte.BYTES).get();
+    }
+
+    /** Returns the eight bytes at an address for {@link #getByte(Object, long, int, long)}, if it needs them. */
+    public static long readAhead(@Nullable Object base, long address) {
+        return Buffers.IS_UNSAFE ? 0 : Long.reverseBytes(getLong(base, address));
+    }
+
+    /** Returns the byte at a distance from the address of a {@link #readAhead}. A shift is cheaper than the checks. */
+    public static byte getByte(@Nullable Object base, long address, int distance, long ahead) {
+        return Buffers.IS_UNSAFE || distance >= Long.BYTES
+                ? getByte(base, address + distance)
+                : (byte) (ahead >> (distance * Byte.SIZE));
     }
 
     public static int getInt(@Nullable Object base, long address) {
-        return Buffers.IS_UNSAFE
-                ? Unchecked.getInt(base, address)
-                : ((DirectBuffer) java.util.Objects.requireNonNull(base)).getInt((int) address, ByteOrder.BIG_ENDIAN);
+        final int bits;
+        if (Buffers.IS_UNSAFE) {
+            bits = Unchecked.getInt(base, address);
+        } else if (base instanceof byte[] array) {
+            bits = (int) SafeBuffer.INTS.get(array, (int) address);
+        } else {
+            bits = base instanceof MappedByteBuffer direct
+                    ? direct.getInt((int) address)
+                    : other(base, address, Integer.BYTES).getInt();
+        }
+        return IS_BIG_ENDIAN ? bits : Integer.reverseBytes(bits);
     }
 
     public static long getLong(@Nullable Object base, long address) {
-        return Buffers.IS_UNSAFE
-                ? Unchecked.getLong(base, address)
-                : ((DirectBuffer) java.util.Objects.requireNonNull(base)).getLong((int) address, ByteOrder.BIG_ENDIAN);
+        final long bits;
+        if (Buffers.IS_UNSAFE) {
+            bits = Unchecked.getLong(base, address);
+        } else if (base instanceof byte[] array) {
+            bits = (long) SafeBuffer.LONGS.get(array, (int) address);
+        } else {
+            bits = base instanceof MappedByteBuffer direct
+                    ? direct.getLong((int) address)
+                    : other(base, address, Long.BYTES).getLong();
+        }
+        return IS_BIG_ENDIAN ? bits : Long.reverseBytes(bits);
+    }
+
+    /** Copies from a read-only buffer on the heap, or from a buffer of the user's own class. */
+    private static ByteBuffer other(@Nullable Object base, long address, int length) {
+        final byte[] bytes = new byte[length];
+        if (base instanceof ByteBuffer view) {
+            view.get((int) address, bytes);
+        } else {
+            ((DirectBuffer) Objects.requireNonNull(base)).getBytes((int) address, bytes);
+        }
+        return ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
     }
 
     /** Agrona 1 and 2 offer these reads through different classes. The compiler inlines the constant handles. */
@@ -77,8 +131,7 @@ public final class RawMemory {
 
         static int getInt(@Nullable Object base, long address) {
             try {
-                final int bits = (int) GET_INT.invokeExact(base, address);
-                return IS_BIG_ENDIAN ? bits : Integer.reverseBytes(bits);
+                return (int) GET_INT.invokeExact(base, address);
             } catch (final Throwable e) {
                 throw asError(e);
             }
@@ -86,8 +139,7 @@ public final class RawMemory {
 
         static long getLong(@Nullable Object base, long address) {
             try {
-                final long bits = (long) GET_LONG.invokeExact(base, address);
-                return IS_BIG_ENDIAN ? bits : Long.reverseBytes(bits);
+                return (long) GET_LONG.invokeExact(base, address);
             } catch (final Throwable e) {
                 throw asError(e);
             }

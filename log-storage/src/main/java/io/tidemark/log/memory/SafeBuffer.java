@@ -4,6 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.MappedByteBuffer;
 import java.nio.ReadOnlyBufferException;
 import java.util.Arrays;
 import java.util.Objects;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public class SafeBuffer extends DerivedAccessors {
     private static final VarHandle SHORTS = MethodHandles.byteArrayViewVarHandle(short[].class, NATIVE);
-    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, NATIVE);
-    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, NATIVE);
+    static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, NATIVE);
+    static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, NATIVE);
     private static final int ARRAY_LENGTH_MAX = Integer.MAX_VALUE - 8;
     private static final byte[] NO_BYTES = new byte[0];
     private static final ByteBuffer NO_VIEW = ByteBuffer.wrap(NO_BYTES);
@@ -30,8 +31,13 @@ public class SafeBuffer extends DerivedAccessors {
     private final boolean isExpandable;
     private byte @Nullable [] array;
     private @Nullable ByteBuffer byteBuffer;
-    /** Holds the bytes if there is no array: {@link #byteBuffer} or a duplicate of it. */
+    /** Holds the bytes if there is no array: a duplicate of {@link #byteBuffer}, whole and in native order. */
     private ByteBuffer view = NO_VIEW;
+    /**
+     * The view, if it is direct and has the bounds of this buffer. Its own range check is then enough. The getters of
+     * this type have one implementation, so a call needs no type check.
+     */
+    private @Nullable MappedByteBuffer whole;
     /** Where index 0 is in the array or the view. */
     private int offset;
 
@@ -66,15 +72,16 @@ public class SafeBuffer extends DerivedAccessors {
         wrap(bytes, 0, bytes.capacity());
     }
 
-    /** Allocates nothing if the range is within the limit of the byte buffer. */
     @Override
     @SuppressWarnings("ReferenceEquality")
     public final void wrap(ByteBuffer bytes, int index, int length) {
         checkWrap(index, length, bytes.capacity());
         if (bytes.hasArray()) {
             set(bytes.array(), bytes, NO_VIEW, bytes.arrayOffset() + index, length);
+        } else if (bytes == byteBuffer && array == null) {
+            set(null, bytes, view, index, length);
         } else {
-            set(null, bytes, reaching(bytes == byteBuffer ? view : bytes, index + length), index, length);
+            set(null, bytes, bytes.duplicate().clear().order(NATIVE), index, length);
         }
     }
 
@@ -129,20 +136,24 @@ public class SafeBuffer extends DerivedAccessors {
         if (view != bytes) {
             view = bytes;
         }
+        final MappedByteBuffer direct =
+                bytes instanceof MappedByteBuffer mapped && length == mapped.capacity() ? mapped : null;
+        if (whole != direct) {
+            whole = direct;
+        }
         offset = start;
         capacity = length;
-    }
-
-    /** Takes a duplicate of the byte buffer, so that another thread may change the limit of the original. */
-    final void detach() {
-        if (array == null) {
-            view = view.duplicate().clear().order(NATIVE);
-        }
     }
 
     /** Returns the byte buffer, or a duplicate if its limit is below {@code end}. */
     private static ByteBuffer reaching(ByteBuffer bytes, int end) {
         return end <= bytes.limit() ? bytes : bytes.duplicate().clear();
+    }
+
+    /** Returns the array or the view, for {@link RawMemory}. */
+    final Object memory() {
+        final byte[] heap = array;
+        return heap != null ? heap : view;
     }
 
     /** Always throws: an {@code UnsafeBuffer} would read or write at any number that this returned. */
@@ -233,9 +244,13 @@ public class SafeBuffer extends DerivedAccessors {
 
     @Override
     public byte getByte(int index) {
+        final MappedByteBuffer direct = whole;
+        if (direct != null) {
+            return direct.get(index);
+        }
         final int at = toRead(index, Byte.BYTES);
         final byte[] heap = array;
-        return heap != null ? heap[at] : reaching(view, at + Byte.BYTES).get(at);
+        return heap != null ? heap[at] : view.get(at);
     }
 
     @Override
@@ -245,82 +260,85 @@ public class SafeBuffer extends DerivedAccessors {
         if (heap != null) {
             heap[at] = value;
         } else {
-            reaching(view, at + Byte.BYTES).put(at, value);
+            view.put(at, value);
         }
     }
 
     @Override
     public short getShort(int index, ByteOrder order) {
-        final int at = toRead(index, Short.BYTES);
-        final byte[] heap = array;
-        if (heap != null) {
-            final short bits = (short) SHORTS.get(heap, at);
-            return order == NATIVE ? bits : Short.reverseBytes(bits);
+        final MappedByteBuffer direct = whole;
+        final short bits;
+        if (direct != null) {
+            bits = direct.getShort(index);
+        } else {
+            final int at = toRead(index, Short.BYTES);
+            final byte[] heap = array;
+            bits = heap != null ? (short) SHORTS.get(heap, at) : view.getShort(at);
         }
-        final ByteBuffer bytes = reaching(view, at + Short.BYTES);
-        final short bits = bytes.getShort(at);
-        return order == bytes.order() ? bits : Short.reverseBytes(bits);
+        return order == NATIVE ? bits : Short.reverseBytes(bits);
     }
 
     @Override
     public final void putShort(int index, short value, ByteOrder order) {
         final int at = toWrite(index, Short.BYTES);
+        final short bits = order == NATIVE ? value : Short.reverseBytes(value);
         final byte[] heap = array;
         if (heap != null) {
-            SHORTS.set(heap, at, order == NATIVE ? value : Short.reverseBytes(value));
+            SHORTS.set(heap, at, bits);
         } else {
-            final ByteBuffer bytes = reaching(view, at + Short.BYTES);
-            bytes.putShort(at, order == bytes.order() ? value : Short.reverseBytes(value));
+            view.putShort(at, bits);
         }
     }
 
     @Override
     public int getInt(int index, ByteOrder order) {
-        final int at = toRead(index, Integer.BYTES);
-        final byte[] heap = array;
-        if (heap != null) {
-            final int bits = (int) INTS.get(heap, at);
-            return order == NATIVE ? bits : Integer.reverseBytes(bits);
+        final MappedByteBuffer direct = whole;
+        final int bits;
+        if (direct != null) {
+            bits = direct.getInt(index);
+        } else {
+            final int at = toRead(index, Integer.BYTES);
+            final byte[] heap = array;
+            bits = heap != null ? (int) INTS.get(heap, at) : view.getInt(at);
         }
-        final ByteBuffer bytes = reaching(view, at + Integer.BYTES);
-        final int bits = bytes.getInt(at);
-        return order == bytes.order() ? bits : Integer.reverseBytes(bits);
+        return order == NATIVE ? bits : Integer.reverseBytes(bits);
     }
 
     @Override
     public final void putInt(int index, int value, ByteOrder order) {
         final int at = toWrite(index, Integer.BYTES);
+        final int bits = order == NATIVE ? value : Integer.reverseBytes(value);
         final byte[] heap = array;
         if (heap != null) {
-            INTS.set(heap, at, order == NATIVE ? value : Integer.reverseBytes(value));
+            INTS.set(heap, at, bits);
         } else {
-            final ByteBuffer bytes = reaching(view, at + Integer.BYTES);
-            bytes.putInt(at, order == bytes.order() ? value : Integer.reverseBytes(value));
+            view.putInt(at, bits);
         }
     }
 
     @Override
     public long getLong(int index, ByteOrder order) {
-        final int at = toRead(index, Long.BYTES);
-        final byte[] heap = array;
-        if (heap != null) {
-            final long bits = (long) LONGS.get(heap, at);
-            return order == NATIVE ? bits : Long.reverseBytes(bits);
+        final MappedByteBuffer direct = whole;
+        final long bits;
+        if (direct != null) {
+            bits = direct.getLong(index);
+        } else {
+            final int at = toRead(index, Long.BYTES);
+            final byte[] heap = array;
+            bits = heap != null ? (long) LONGS.get(heap, at) : view.getLong(at);
         }
-        final ByteBuffer bytes = reaching(view, at + Long.BYTES);
-        final long bits = bytes.getLong(at);
-        return order == bytes.order() ? bits : Long.reverseBytes(bits);
+        return order == NATIVE ? bits : Long.reverseBytes(bits);
     }
 
     @Override
     public final void putLong(int index, long value, ByteOrder order) {
         final int at = toWrite(index, Long.BYTES);
+        final long bits = order == NATIVE ? value : Long.reverseBytes(value);
         final byte[] heap = array;
         if (heap != null) {
-            LONGS.set(heap, at, order == NATIVE ? value : Long.reverseBytes(value));
+            LONGS.set(heap, at, bits);
         } else {
-            final ByteBuffer bytes = reaching(view, at + Long.BYTES);
-            bytes.putLong(at, order == bytes.order() ? value : Long.reverseBytes(value));
+            view.putLong(at, bits);
         }
     }
 
@@ -332,14 +350,13 @@ public class SafeBuffer extends DerivedAccessors {
             Arrays.fill(heap, at, at + length, value);
             return;
         }
-        final ByteBuffer bytes = reaching(view, at + length);
         final long word = (value & 0xffL) * 0x0101_0101_0101_0101L;
         int i = 0;
         for (; i <= length - Long.BYTES; i += Long.BYTES) {
-            bytes.putLong(at + i, word);
+            view.putLong(at + i, word);
         }
         for (; i < length; i++) {
-            bytes.put(at + i, value);
+            view.put(at + i, value);
         }
     }
 
@@ -350,7 +367,7 @@ public class SafeBuffer extends DerivedAccessors {
         if (heap != null) {
             System.arraycopy(heap, at, target, targetIndex, length);
         } else {
-            reaching(view, at + length).get(at, target, targetIndex, length);
+            view.get(at, target, targetIndex, length);
         }
     }
 
@@ -361,21 +378,18 @@ public class SafeBuffer extends DerivedAccessors {
         if (heap != null) {
             System.arraycopy(source, sourceIndex, heap, at, length);
         } else {
-            reaching(view, at + length).put(at, source, sourceIndex, length);
+            view.put(at, source, sourceIndex, length);
         }
     }
 
     @Override
     public final void getBytes(int index, ByteBuffer target, int targetIndex, int length) {
         final int at = toRead(index, length);
-        final byte[] heap = array;
         if (target.hasArray()) {
             Objects.checkFromIndexSize(targetIndex, length, target.capacity());
             getBytes(index, target.array(), target.arrayOffset() + targetIndex, length);
-        } else if (heap != null) {
-            reaching(target, targetIndex + length).put(targetIndex, heap, at, length);
         } else {
-            reaching(target, targetIndex + length).put(targetIndex, reaching(view, at + length), at, length);
+            copyTo(at, reaching(target, targetIndex + length), targetIndex, length);
         }
     }
 
@@ -387,7 +401,7 @@ public class SafeBuffer extends DerivedAccessors {
         if (heap != null) {
             from.get(sourceIndex, heap, at, length);
         } else {
-            reaching(view, at + length).put(at, from, sourceIndex, length);
+            view.put(at, from, sourceIndex, length);
         }
     }
 
@@ -399,7 +413,7 @@ public class SafeBuffer extends DerivedAccessors {
         if (heap != null) {
             target.putBytes(targetIndex, heap, at, length);
         } else {
-            target.putBytes(targetIndex, reaching(view, at + length), at, length);
+            target.putBytes(targetIndex, target instanceof SafeBuffer ? view : view.duplicate(), at, length);
         }
     }
 
@@ -409,11 +423,22 @@ public class SafeBuffer extends DerivedAccessors {
         final byte[] heap = array;
         if (heap != null) {
             source.getBytes(sourceIndex, heap, at, length);
+        } else if (source instanceof SafeBuffer other) {
+            other.copyTo(other.toRead(sourceIndex, length), view, at, length);
         } else if (view.isReadOnly()) {
             // An UnsafeBuffer would not check this.
             throw new ReadOnlyBufferException();
         } else {
-            source.getBytes(sourceIndex, reaching(view, at + length), at, length);
+            source.getBytes(sourceIndex, view.duplicate(), at, length);
+        }
+    }
+
+    private void copyTo(int at, ByteBuffer target, int targetIndex, int length) {
+        final byte[] heap = array;
+        if (heap != null) {
+            target.put(targetIndex, heap, at, length);
+        } else {
+            target.put(targetIndex, view, at, length);
         }
     }
 

@@ -10,6 +10,8 @@ import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SliceLease;
 import io.tidemark.log.segment.VerifiedBytes;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.lang.ref.Cleaner;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,6 +41,8 @@ public final class TailWindow {
     private static final int COPY_STEP_BYTES_MAX = 64 << 10;
     private static final int PAGE_BYTES = 4096;
     private static final long MARK = 0x9e3779b97f4a7c15L;
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, BIG_ENDIAN);
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, BIG_ENDIAN);
     private static final byte[] EMPTY = new byte[0];
 
     /** Starts its thread on first use. */
@@ -185,20 +189,21 @@ public final class TailWindow {
         long expected = BatchDescriptor.baseOffset(copy, 0);
         int at = 0;
         while (count - at >= BatchDescriptor.HEADER_LENGTH) {
-            final long size = BatchDescriptor.sizeInBytes(copy, at);
+            final long size =
+                    BatchDescriptor.LENGTH_OVERHEAD + (long) (int) INTS.get(array, at + BatchDescriptor.LENGTH);
             if (size < BatchDescriptor.HEADER_LENGTH || size > count - at) {
                 break;
             }
             crc.reset();
             crc.update(array, at + BatchDescriptor.ATTRIBUTES, (int) size - BatchDescriptor.ATTRIBUTES);
-            if ((int) crc.getValue() != copy.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN)) {
+            if ((int) crc.getValue() != (int) INTS.get(array, at + BatchDescriptor.CRC)) {
                 break;
             }
-            final long base = BatchDescriptor.baseOffset(copy, at);
+            final long base = (long) LONGS.get(array, at + BatchDescriptor.BASE_OFFSET);
             if (base != expected && !fitsAfterGap(at, count, expected)) {
                 break;
             }
-            expected = base + copy.getInt(at + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN) + 1;
+            expected = base + (int) INTS.get(array, at + BatchDescriptor.LAST_OFFSET_DELTA) + 1;
             at += (int) size;
         }
         return at;

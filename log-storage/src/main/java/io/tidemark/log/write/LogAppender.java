@@ -32,6 +32,7 @@ import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.SizeLimit;
 import java.io.IOException;
+import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.DirectBuffer;
@@ -225,7 +226,7 @@ public final class LogAppender {
             rollForSizeLimit();
             startEpoch(leaderEpoch);
             final boolean isStamped = rules.timestampType() == TimestampType.APPEND_TIME
-                    || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index), rules.timestampDifferenceMax());
+                    || isFarFromClock(batch, index, rules.timestampDifferenceMax());
             store(batch, index, length, baseOffset, leaderEpoch, isStamped);
         } catch (final RuntimeException e) {
             sizeLimit.recountLater();
@@ -257,10 +258,11 @@ public final class LogAppender {
         }
     }
 
-    private boolean isFarFromClock(long timestamp, Duration differenceMax) {
+    private boolean isFarFromClock(DirectBuffer batch, int index, Duration differenceMax) {
         if (differenceMax.compareTo(LogConfig.FOREVER) >= 0) {
             return false;
         }
+        final long timestamp = BatchDescriptor.maxTimestamp(batch, index);
         final long nowMs = context.storeClock().wallClock().time();
         return Math.max(timestamp, nowMs) - Math.min(timestamp, nowMs) > differenceMax.toMillis();
     }
@@ -389,7 +391,7 @@ public final class LogAppender {
     private void storeBatch(
             DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
         final long lastOffset =
-                baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
+                baseOffset + batch.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, ByteOrder.BIG_ENDIAN);
         boolean isPublishing = false;
         try {
             if (!hasRecordedTransactions && BatchDescriptor.isOfOwnTransaction(batch, index)) {
