@@ -190,18 +190,22 @@ public abstract class DerivedAccessors implements MutableDirectBuffer {
 
     @Override
     public final int getStringAscii(int index, Appendable target, ByteOrder order) {
-        return getStringAscii(index, getInt(index, order), target);
+        return getStringWithoutLengthAscii(index + STR_HEADER_LEN, getInt(index, order), target);
     }
 
     @Override
     public final int getStringAscii(int index, int length, Appendable target) {
-        boundsCheck(index, STR_HEADER_LEN);
-        return getStringWithoutLengthAscii(index + STR_HEADER_LEN, length, target);
+        boundsCheck(index, STR_HEADER_LEN + length);
+        return append(index + STR_HEADER_LEN, length, target);
     }
 
     @Override
     public final int getStringWithoutLengthAscii(int index, int length, Appendable target) {
         boundsCheck(index, length);
+        return append(index, length, target);
+    }
+
+    private int append(int index, int length, Appendable target) {
         try {
             for (int i = 0; i < length; i++) {
                 target.append((char) ascii((char) getByte(index + i)));

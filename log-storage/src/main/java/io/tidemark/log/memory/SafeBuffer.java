@@ -255,6 +255,11 @@ public class SafeBuffer extends DerivedAccessors {
 
     @Override
     public final void putByte(int index, byte value) {
+        final MappedByteBuffer direct = whole;
+        if (direct != null) {
+            direct.put(index, value);
+            return;
+        }
         final int at = toWrite(index, Byte.BYTES);
         final byte[] heap = array;
         if (heap != null) {
@@ -280,8 +285,13 @@ public class SafeBuffer extends DerivedAccessors {
 
     @Override
     public final void putShort(int index, short value, ByteOrder order) {
-        final int at = toWrite(index, Short.BYTES);
         final short bits = order == NATIVE ? value : Short.reverseBytes(value);
+        final MappedByteBuffer direct = whole;
+        if (direct != null) {
+            direct.putShort(index, bits);
+            return;
+        }
+        final int at = toWrite(index, Short.BYTES);
         final byte[] heap = array;
         if (heap != null) {
             SHORTS.set(heap, at, bits);
@@ -306,8 +316,13 @@ public class SafeBuffer extends DerivedAccessors {
 
     @Override
     public final void putInt(int index, int value, ByteOrder order) {
-        final int at = toWrite(index, Integer.BYTES);
         final int bits = order == NATIVE ? value : Integer.reverseBytes(value);
+        final MappedByteBuffer direct = whole;
+        if (direct != null) {
+            direct.putInt(index, bits);
+            return;
+        }
+        final int at = toWrite(index, Integer.BYTES);
         final byte[] heap = array;
         if (heap != null) {
             INTS.set(heap, at, bits);
@@ -332,8 +347,13 @@ public class SafeBuffer extends DerivedAccessors {
 
     @Override
     public final void putLong(int index, long value, ByteOrder order) {
-        final int at = toWrite(index, Long.BYTES);
         final long bits = order == NATIVE ? value : Long.reverseBytes(value);
+        final MappedByteBuffer direct = whole;
+        if (direct != null) {
+            direct.putLong(index, bits);
+            return;
+        }
+        final int at = toWrite(index, Long.BYTES);
         final byte[] heap = array;
         if (heap != null) {
             LONGS.set(heap, at, bits);
@@ -373,6 +393,11 @@ public class SafeBuffer extends DerivedAccessors {
 
     @Override
     public final void putBytes(int index, byte[] source, int sourceIndex, int length) {
+        final MappedByteBuffer direct = whole;
+        if (direct != null) {
+            direct.put(index, source, sourceIndex, length);
+            return;
+        }
         final int at = toWrite(index, length);
         final byte[] heap = array;
         if (heap != null) {
@@ -405,15 +430,19 @@ public class SafeBuffer extends DerivedAccessors {
         }
     }
 
-    /** Never passes this buffer to the target, which could ask for its address. */
     @Override
     public final void getBytes(int index, MutableDirectBuffer target, int targetIndex, int length) {
+        if (target instanceof SafeBuffer) {
+            target.putBytes(targetIndex, this, index, length);
+            return;
+        }
+        // Another class could ask this buffer for its address, or move the position of the view.
         final int at = toRead(index, length);
         final byte[] heap = array;
         if (heap != null) {
             target.putBytes(targetIndex, heap, at, length);
         } else {
-            target.putBytes(targetIndex, target instanceof SafeBuffer ? view : view.duplicate(), at, length);
+            target.putBytes(targetIndex, view.duplicate(), at, length);
         }
     }
 

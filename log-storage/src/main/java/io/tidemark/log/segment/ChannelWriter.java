@@ -72,7 +72,7 @@ final class ChannelWriter {
         final int start = from + source.wrapAdjustment();
         int done = 0;
         while (done < length) {
-            final int bytes = array == null ? length : Math.min(length - done, HEAP_WRITE_MAX);
+            final int bytes = view.isDirect() ? length : Math.min(length - done, HEAP_WRITE_MAX);
             file.write(view.limit(start + done + bytes).position(start + done), (long) position + done);
             done += bytes;
         }
