@@ -40,6 +40,7 @@ class ArchitectureTest {
                     "io.tidemark.log",
                     "io.tidemark.log.codec",
                     "io.tidemark.log.format",
+                    "io.tidemark.log.memory",
                     "java..",
                     "org.agrona..",
                     "org.jspecify..",
@@ -55,9 +56,9 @@ class ArchitectureTest {
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
                     "io.tidemark.log.format",
+                    "io.tidemark.log.memory",
                     "java.lang",
                     "java.lang.invoke",
-                    "java.lang.reflect",
                     "java.util",
                     "java.util.zip",
                     "java.nio",
@@ -108,7 +109,12 @@ class ArchitectureTest {
             .should()
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
-                    "io.tidemark.log.io..", "io.tidemark.log.thread", "java..", "org.agrona..", "org.jspecify..");
+                    "io.tidemark.log.io..",
+                    "io.tidemark.log.memory",
+                    "io.tidemark.log.thread",
+                    "java..",
+                    "org.agrona..",
+                    "org.jspecify..");
 
     /** The fakes are compiled with the library, but are not in its jar. */
     @ArchTest
@@ -122,7 +128,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule ONLY_IO_ACCESSES_FILES = noClasses()
             .that()
-            .resideOutsideOfPackages("io.tidemark.log.io", "io.tidemark.log.io.internal")
+            .resideOutsideOfPackages("io.tidemark.log.io", "io.tidemark.log.io.internal", "io.tidemark.log.memory")
             .should()
             .dependOnClassesThat()
             .areAssignableTo(Files.class)

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cases that need a second process: a missing JVM flag and a locked directory. */
+/** Cases that need a second process: a JVM without flags and a locked directory. */
 class JvmFlagsTest {
     @TempDir
     Path directory;
@@ -20,7 +20,9 @@ class JvmFlagsTest {
     static final class Opener {
         private Opener() {}
 
+        @SuppressWarnings("deprecation")
         public static void main(String[] arguments) {
+            JvmFlags.require();
             try (LogStore store = LogStore.open(Path.of(arguments[0]), LogStoreConfig.defaults())) {
                 System.out.println("opened " + store.existing());
             } catch (final IllegalStateException | StorageException e) {
@@ -29,10 +31,9 @@ class JvmFlagsTest {
         }
     }
 
-    private String run(List<String> flags) throws IOException, InterruptedException {
+    private String run() throws IOException, InterruptedException {
         final List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(flags);
         command.addAll(
                 List.of("-cp", System.getProperty("java.class.path"), Opener.class.getName(), directory.toString()));
         final Process process =
@@ -42,23 +43,22 @@ class JvmFlagsTest {
         return text;
     }
 
-    // The first line of a user without the flag names the flag.
+    // Programs for earlier releases call JvmFlags first.
     @Test
-    void shouldNameTheMissingFlag() throws IOException, InterruptedException {
-        final String text = run(List.of());
-        assertTrue(text.contains("--add-exports java.base/jdk.internal.misc=ALL-UNNAMED"), text);
+    void shouldOpenAStoreWithoutTheFlag() throws IOException, InterruptedException {
+        final String text = run();
+        assertTrue(text.contains("opened []"), text);
     }
 
     // A second process is rejected while the directory is in use and accepted afterwards.
     @Test
     void shouldRejectASecondProcess() throws IOException, InterruptedException {
-        final List<String> flags = List.of("--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED");
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertTrue(store.existing().isEmpty());
-            final String text = run(flags);
+            final String text = run();
             assertTrue(text.contains("data directory is in use"), text);
         }
-        final String text = run(flags);
+        final String text = run();
         assertTrue(text.contains("opened []"), text);
     }
 }

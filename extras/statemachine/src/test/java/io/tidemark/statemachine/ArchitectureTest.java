@@ -20,6 +20,16 @@ class ArchitectureTest {
                 .check(MAIN);
     }
 
+    // Many of Agrona's classes need a JVM flag, and the rule of the other modules does not see this one.
+    @Test
+    void shouldNotUseAgrona() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.agrona..")
+                .check(MAIN);
+    }
+
     @Test
     void shouldKeepTheCoreDeterministic() {
         noClasses()

@@ -1,6 +1,7 @@
 package io.tidemark.tools;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -13,6 +14,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.log.io.internal.LockFile;
+import io.tidemark.log.memory.Buffers;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.util.Random;
@@ -56,7 +58,7 @@ final class ArchitectureTest {
                             "io.tidemark.transport..",
                             "io.tidemark.wire..",
                             "io.netty..")
-                    .and(not(equivalentTo(LockFile.class))));
+                    .and(not(belongToAnyOf(LockFile.class, Buffers.class))));
 
     @ArchTest
     static final ArchRule ONLY_SYSTEM_USES_CLOCKS_AND_THREADS = noClasses()
