@@ -59,6 +59,8 @@ class VerifyScriptTest {
         program("id", "echo 1000");
         program("javac", "echo javac 17.0.1");
         program("java", "");
+        // The root is also JAVA_HOME, so that the script finds a newer JDK on every machine.
+        write("release", "JAVA_VERSION=\"25.0.1\"\n");
         program("mvn", """
                 echo "$@" >>calls
                 mkdir -p core/target/surefire-reports
@@ -182,6 +184,7 @@ class VerifyScriptTest {
         assertEquals(2, calls.size(), calls::toString);
         String samples = calls.get(0).replaceFirst(".*-Dtest.tags=!slow \\| (.*?) -D.*", "$1");
         assertTrue(calls.get(1).contains("-Dtest.tags=slow & !(" + samples + ")"), calls::toString);
+        assertTrue(calls.get(1).contains("-Dtidemark.host.jdk=" + root + " "), calls::toString);
         assertFalse(calls.get(1).matches(".*(!lint|skip).*"), calls::toString);
         assertTrue(Files.exists(root.resolve("core/target/unlinted")), "the linters would find nothing to compile");
     }
@@ -216,6 +219,7 @@ class VerifyScriptTest {
         Map<String, String> environment = builder.environment();
         environment.clear();
         environment.put("PATH", root.resolve("bin").toString());
+        environment.put("JAVA_HOME", root.toString());
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         return new Result(process.waitFor(), output);
