@@ -31,8 +31,11 @@ class DataPathAllocationTest {
 
     private static final int WARM_UP_ROUNDS = 10_000;
     private static final int ROUNDS = 5_000;
-    /** Without Netty's object recycling, the writes would allocate 320 bytes. */
-    private static final double ROUND_BYTES_MAX = 64;
+    /**
+     * Without Netty's object recycling, the writes would allocate 320 bytes. From JDK 24 on, the transport uses NIO,
+     * whose set of selected keys allocates for each read.
+     */
+    private static final double ROUND_BYTES_MAX = Runtime.version().feature() < 24 ? 64 : 600;
 
     @TempDir
     Path root;
