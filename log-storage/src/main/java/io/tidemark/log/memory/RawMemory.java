@@ -58,31 +58,29 @@ public final class RawMemory {
     }
 
     public static int getInt(@Nullable Object base, long address) {
-        final int bits;
         if (Buffers.IS_UNSAFE) {
-            bits = Unchecked.getInt(base, address);
-        } else if (base instanceof byte[] array) {
-            bits = (int) SafeBuffer.INTS.get(array, (int) address);
-        } else {
-            bits = base instanceof MappedByteBuffer direct
-                    ? direct.getInt((int) address)
-                    : other(base, address, Integer.BYTES).getInt();
+            final int bits = Unchecked.getInt(base, address);
+            return IS_BIG_ENDIAN ? bits : Integer.reverseBytes(bits);
         }
-        return IS_BIG_ENDIAN ? bits : Integer.reverseBytes(bits);
+        if (base instanceof byte[] array) {
+            return (int) SafeBuffer.INTS.get(array, (int) address);
+        }
+        return base instanceof MappedByteBuffer direct
+                ? direct.getInt((int) address)
+                : other(base, address, Integer.BYTES).getInt();
     }
 
     public static long getLong(@Nullable Object base, long address) {
-        final long bits;
         if (Buffers.IS_UNSAFE) {
-            bits = Unchecked.getLong(base, address);
-        } else if (base instanceof byte[] array) {
-            bits = (long) SafeBuffer.LONGS.get(array, (int) address);
-        } else {
-            bits = base instanceof MappedByteBuffer direct
-                    ? direct.getLong((int) address)
-                    : other(base, address, Long.BYTES).getLong();
+            final long bits = Unchecked.getLong(base, address);
+            return IS_BIG_ENDIAN ? bits : Long.reverseBytes(bits);
         }
-        return IS_BIG_ENDIAN ? bits : Long.reverseBytes(bits);
+        if (base instanceof byte[] array) {
+            return (long) SafeBuffer.LONGS.get(array, (int) address);
+        }
+        return base instanceof MappedByteBuffer direct
+                ? direct.getLong((int) address)
+                : other(base, address, Long.BYTES).getLong();
     }
 
     /** Copies from a read-only buffer on the heap, or from a buffer of the user's own class. */
@@ -93,7 +91,7 @@ public final class RawMemory {
         } else {
             ((DirectBuffer) Objects.requireNonNull(base)).getBytes((int) address, bytes);
         }
-        return ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
+        return ByteBuffer.wrap(bytes);
     }
 
     /** Agrona 1 and 2 offer these reads through different classes. The compiler inlines the constant handles. */

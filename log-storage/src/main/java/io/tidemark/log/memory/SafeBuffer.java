@@ -1,5 +1,7 @@
 package io.tidemark.log.memory;
 
+import static java.nio.ByteOrder.BIG_ENDIAN;
+
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -21,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * cannot be read into an {@link InternalError}. In {@code mismatch} or a checksum, it would crash.
  */
 public class SafeBuffer extends DerivedAccessors {
-    private static final VarHandle SHORTS = MethodHandles.byteArrayViewVarHandle(short[].class, NATIVE);
-    static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, NATIVE);
-    static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, NATIVE);
+    private static final VarHandle SHORTS = MethodHandles.byteArrayViewVarHandle(short[].class, BIG_ENDIAN);
+    static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, BIG_ENDIAN);
+    static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, BIG_ENDIAN);
     private static final int ARRAY_LENGTH_MAX = Integer.MAX_VALUE - 8;
     private static final byte[] NO_BYTES = new byte[0];
     private static final ByteBuffer NO_VIEW = ByteBuffer.wrap(NO_BYTES);
@@ -31,7 +33,10 @@ public class SafeBuffer extends DerivedAccessors {
     private final boolean isExpandable;
     private byte @Nullable [] array;
     private @Nullable ByteBuffer byteBuffer;
-    /** Holds the bytes if there is no array: a duplicate of {@link #byteBuffer}, whole and in native order. */
+    /**
+     * Holds the bytes if there is no array: a whole, big-endian duplicate of {@link #byteBuffer}. In native order, the
+     * compiler can merge the load of an int with its widening, and JDK 17 on x86 crashes if that instruction faults.
+     */
     private ByteBuffer view = NO_VIEW;
     /**
      * The view, if it is direct and has the bounds of this buffer. Its own range check is then enough. The getters of
@@ -81,7 +86,7 @@ public class SafeBuffer extends DerivedAccessors {
         } else if (bytes == byteBuffer && array == null) {
             set(null, bytes, view, index, length);
         } else {
-            set(null, bytes, bytes.duplicate().clear().order(NATIVE), index, length);
+            set(null, bytes, bytes.duplicate().clear(), index, length);
         }
     }
 
@@ -280,12 +285,12 @@ public class SafeBuffer extends DerivedAccessors {
             final byte[] heap = array;
             bits = heap != null ? (short) SHORTS.get(heap, at) : view.getShort(at);
         }
-        return order == NATIVE ? bits : Short.reverseBytes(bits);
+        return order == BIG_ENDIAN ? bits : Short.reverseBytes(bits);
     }
 
     @Override
     public final void putShort(int index, short value, ByteOrder order) {
-        final short bits = order == NATIVE ? value : Short.reverseBytes(value);
+        final short bits = order == BIG_ENDIAN ? value : Short.reverseBytes(value);
         final MappedByteBuffer direct = whole;
         if (direct != null) {
             direct.putShort(index, bits);
@@ -311,12 +316,12 @@ public class SafeBuffer extends DerivedAccessors {
             final byte[] heap = array;
             bits = heap != null ? (int) INTS.get(heap, at) : view.getInt(at);
         }
-        return order == NATIVE ? bits : Integer.reverseBytes(bits);
+        return order == BIG_ENDIAN ? bits : Integer.reverseBytes(bits);
     }
 
     @Override
     public final void putInt(int index, int value, ByteOrder order) {
-        final int bits = order == NATIVE ? value : Integer.reverseBytes(value);
+        final int bits = order == BIG_ENDIAN ? value : Integer.reverseBytes(value);
         final MappedByteBuffer direct = whole;
         if (direct != null) {
             direct.putInt(index, bits);
@@ -342,12 +347,12 @@ public class SafeBuffer extends DerivedAccessors {
             final byte[] heap = array;
             bits = heap != null ? (long) LONGS.get(heap, at) : view.getLong(at);
         }
-        return order == NATIVE ? bits : Long.reverseBytes(bits);
+        return order == BIG_ENDIAN ? bits : Long.reverseBytes(bits);
     }
 
     @Override
     public final void putLong(int index, long value, ByteOrder order) {
-        final long bits = order == NATIVE ? value : Long.reverseBytes(value);
+        final long bits = order == BIG_ENDIAN ? value : Long.reverseBytes(value);
         final MappedByteBuffer direct = whole;
         if (direct != null) {
             direct.putLong(index, bits);
