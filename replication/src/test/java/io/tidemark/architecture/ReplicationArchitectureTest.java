@@ -212,11 +212,13 @@ class ReplicationArchitectureTest {
             .resideInAPackage("io.tidemark.broker..");
 
     @ArchTest
-    static final ArchRule WIRE_DEPENDS_ON_NO_OTHER_PACKAGE = noClasses()
+    static final ArchRule WIRE_DEPENDS_ONLY_ON_THE_BUFFERS = noClasses()
             .that()
             .resideInAnyPackage("io.tidemark.wire..")
             .should()
-            .dependOnClassesThat(resideInAPackage("io.tidemark..").and(not(resideInAPackage("io.tidemark.wire.."))));
+            .dependOnClassesThat(resideInAPackage("io.tidemark..")
+                    .and(not(resideInAPackage("io.tidemark.wire..")))
+                    .and(not(resideInAPackage("io.tidemark.log.memory"))));
 
     @ArchTest
     static final ArchRule LOG_INTERNALS_ARE_NOT_USED = noClasses()
