@@ -34,7 +34,7 @@ final class RoleChanges {
     private final LaneFaults faults;
     private final CompactionGuard compaction;
     // Preallocated, because a fence can be the result of a full heap.
-    private final Consumer<LanePartition> forget = partition -> partition.append.forgetRole();
+    private final Consumer<LanePartition> forget = RoleChanges::forgetRole;
 
     RoleChanges(
             PartitionMap<LanePartition> partitions,
@@ -127,7 +127,7 @@ final class RoleChanges {
             disown(partition);
             // Blocks appends through remaining references, such as a fetch reply in flight.
             partition.append.fail();
-            partition.append.forgetRole();
+            forgetRole(partition);
         }
     }
 
@@ -138,5 +138,9 @@ final class RoleChanges {
 
     void onFence() {
         partitions.forEach(forget);
+    }
+
+    private static void forgetRole(LanePartition partition) {
+        partition.append.forgetRole();
     }
 }
