@@ -446,6 +446,11 @@ class ArchiveOwnerTest {
             do {
                 log.compact();
             } while (areTombstonesGone && log.tombstonesRemovedBelow() == 0);
+            if (areTombstonesGone) {
+                // A rewrite for the tombstone that ran later could copy the next records before they are compacted.
+                log.upload(WAIT);
+                await(() -> remote.describe().sizeBytes() < 4L * value(0).length);
+            }
             // These make the archive more than twice as large as the log, so that it is rewritten.
             for (int i = 3; i < 100; i++) {
                 log.append(value(1), value(i));
