@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** A program that shows that any class can be the first one that an application uses. Its arguments are library jars. */
+/** Shows that any class can be the first one that an application uses. The arguments are library jars. */
 public final class FirstUse {
     private static final byte[] BYTES = new byte[200];
 
