@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Owns a file mapping or a direct buffer, and releases it without waiting for the garbage collector. The collector
- * still releases memory that nobody closes, once no view of it is reachable.
+ * still releases memory that its owner never closes, once no view of it is reachable.
  */
 public final class NativeMemory implements AutoCloseable {
     /**

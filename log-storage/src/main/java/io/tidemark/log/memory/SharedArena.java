@@ -24,7 +24,7 @@ final class SharedArena {
     private static final MethodHandle MAP;
     private static final MethodHandle AS_BYTE_BUFFER;
 
-    /** The JDK never releases an arena that nobody closes. */
+    /** The JDK never releases an arena that its owner does not close. */
     private static final Cleaner FORGOTTEN = Cleaner.create();
 
     private static final AtomicLong ALLOCATED_BYTES = new AtomicLong();
