@@ -87,6 +87,8 @@ public final class LowerBounds {
     private boolean isClaimed;
     /** Open from a flush until {@link #closeFile}, because opening it would add a fifth to the time of a fast fsync. */
     private @Nullable FileHandle kept;
+    /** The content, which is reused while the file is open. */
+    private @Nullable ByteBuffer text;
 
     private LowerBounds(FileSystem fileSystem, @Nullable Path path) {
         this.fileSystem = fileSystem;
@@ -305,6 +307,7 @@ public final class LowerBounds {
     public synchronized void closeFile() {
         final FileHandle handle = kept;
         kept = null;
+        text = null;
         try {
             if (handle != null) {
                 handle.close();
@@ -418,17 +421,18 @@ public final class LowerBounds {
             put(Bound.ACCESS, identity.access());
         }
         put(Bound.LAST_SEGMENT, lastSegment);
-        final byte[] bytes = encode();
-        handle.write(ByteBuffer.wrap(bytes), 0);
+        handle.write(encode(), 0);
         if (!isTrimmed) {
-            handle.truncate(bytes.length);
+            handle.truncate(BLANK.length);
             isTrimmed = true;
         }
     }
 
     /** Runs at every flush, so it only fills in the digits. */
-    private byte[] encode() {
-        final byte[] bytes = BLANK.clone();
+    private ByteBuffer encode() {
+        final ByteBuffer buffer = text != null ? text : ByteBuffer.allocate(BLANK.length);
+        text = kept == null ? null : buffer;
+        final byte[] bytes = buffer.clear().put(BLANK).array();
         int end = VERSION.length();
         for (int i = 0; i < BOUNDS.length; i++) {
             end += BOUNDS[i].key.length() + 1 + DIGITS;
@@ -438,6 +442,6 @@ public final class LowerBounds {
             }
         }
         SmallFile.reseal(bytes, end);
-        return bytes;
+        return buffer.flip();
     }
 }

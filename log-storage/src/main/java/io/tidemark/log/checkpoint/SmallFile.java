@@ -71,8 +71,10 @@ public final class SmallFile {
     static void reseal(byte[] text, int length) {
         final CRC32C crc = new CRC32C();
         crc.update(text, 0, length);
-        final byte[] digits = HexFormat.of().toHexDigits((int) crc.getValue()).getBytes(StandardCharsets.UTF_8);
-        System.arraycopy(digits, 0, text, length + SEAL.length(), digits.length);
+        int rest = (int) crc.getValue();
+        for (int digit = 2 * Integer.BYTES - 1; digit >= 0; digit--, rest >>>= 4) {
+            text[length + SEAL.length() + digit] = (byte) Character.forDigit(rest & 0xf, 16);
+        }
     }
 
     public static String sealed(String content) {
