@@ -80,11 +80,10 @@ class LogWorkTest {
                 .assertAtMost(HEAP_BYTES, 0);
     }
 
-    // A batch of several KiB is written with a call instead of through the mapping.
     @Test
     void shouldAppendALargeBatch() {
         measure("append a batch of 100 records", appendingBatch(100))
-                .assertAtMost(FILE_CALLS, 1.05)
+                .assertAtMost(FILE_CALLS, 0.01)
                 .assertAtMost(HEAP_BYTES, 0);
     }
 
@@ -97,7 +96,7 @@ class LogWorkTest {
                 .assertAtMost(FSYNCS, 1)
                 .assertAtMost(WRITES, 2)
                 .assertAtMost(FILE_CALLS, 3)
-                .assertAtMost(HEAP_BYTES, 2450);
+                .assertAtMost(HEAP_BYTES, 20);
     }
 
     // The in-memory disk may be too small. Nothing is flushed, so that a slow disk does not delay the test.
@@ -116,7 +115,7 @@ class LogWorkTest {
                             repeat(log, each -> each.append(large));
                         }
                     })
-                    .assertAtMost(MAPPINGS, 5);
+                    .assertAtMost(MAPPINGS, SystemFileSystem.limitsSizes() ? 5 : 3);
         } finally {
             store.abandon();
         }

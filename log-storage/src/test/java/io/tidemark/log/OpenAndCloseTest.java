@@ -28,7 +28,7 @@ class OpenAndCloseTest {
     private Log open(Path directory) {
         return StandaloneLogs.open(
                 LogStore.open(directory, LogStoreConfig.defaults(), disk, time.epochClock(), time.nanoClock()),
-                LogConfig.defaults(),
+                LogConfig.builder().segmentBytes(64 << 20).build(),
                 false);
     }
 

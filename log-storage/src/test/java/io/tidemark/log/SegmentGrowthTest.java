@@ -24,17 +24,20 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The active segment's file and mapping grow with its records. */
 @DisabledOnOs(OS.WINDOWS)
 class SegmentGrowthTest {
     private static final int MIB = 1 << 20;
+    private static final int SEGMENT_BYTES = 20 * MIB;
     private static final Duration WAIT = TestDeadline.DEADLINE;
 
     @TempDir(factory = MemoryDisk.class)
@@ -78,7 +81,10 @@ class SegmentGrowthTest {
         try (Log log = open(
                         root,
                         new SystemFileSystem(),
-                        LogConfig.builder().durability(durability).build());
+                        LogConfig.builder()
+                                .segmentBytes(SEGMENT_BYTES)
+                                .durability(durability)
+                                .build());
                 LogSlice first = new LogSlice()) {
             appendUpTo(log, 1, length);
             assertEquals(MIB, fileBytes(0));
@@ -89,7 +95,7 @@ class SegmentGrowthTest {
             log.maintain();
             assertEquals(4 * MIB, fileBytes(0));
             appendUpTo(log, 4 * MIB + 1, length);
-            assertEquals(16 * MIB, fileBytes(0));
+            assertEquals(SystemFileSystem.limitsSizes() ? 16 * MIB : SEGMENT_BYTES, fileBytes(0));
             assertRecords(log, log.logEndOffset(), length);
 
             // The file must not be cut below the oldest of its mappings.
@@ -207,6 +213,33 @@ class SegmentGrowthTest {
         }
         try (Log log = Log.open(root.resolve("data"))) {
             assertRecords(log, log.logEndOffset(), 100_000);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--as=1099511627776", "--fsize=1099511627776"})
+    @Tag("slow")
+    void shouldKeepGrowingInStepsUnderALimitOfTheProcess(String limit) throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/prlimit")));
+        try (ForkedJvm child = ForkedJvm.start(
+                List.of("/usr/bin/prlimit", limit),
+                root,
+                Stepper.class,
+                List.of(root.resolve("data").toString()))) {
+            assertTrue(child.awaitSuccess().contains("MiB=16;"));
+        }
+    }
+
+    /** Prints the size of the file of a log with 5 MiB. */
+    static final class Stepper {
+        private Stepper() {}
+
+        public static void main(String[] arguments) throws IOException {
+            try (Log log = Log.open(Path.of(arguments[0]))) {
+                appendUpTo(log, 5 * MIB, 100_000);
+                System.out.println(
+                        "MiB=" + Files.size(Path.of(arguments[0], "log-0", LogFile.SEGMENT.nameAt(0))) / MIB + ";");
+            }
         }
     }
 

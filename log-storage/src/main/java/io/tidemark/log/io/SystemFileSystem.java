@@ -41,6 +41,8 @@ public final class SystemFileSystem implements FileSystem {
             Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "tmpfs", "apfs", "hfs", "ufs");
 
     private static final ProcessLimits LIMITS = new ProcessLimits(Path.of("/proc"));
+    private static final boolean LIMITS_SIZES =
+            LIMITS.limitsSizes() || "32".equals(System.getProperty("sun.arch.data.model"));
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
     /** Creates an instance. */
@@ -69,6 +71,15 @@ public final class SystemFileSystem implements FileSystem {
      */
     public static long openFilesMax() {
         return LIMITS.openFilesMax();
+    }
+
+    /**
+     * Returns whether this process started with a limit on the size of a file or on its address space.
+     *
+     * @return true if logs should map little more than they hold
+     */
+    public static boolean limitsSizes() {
+        return LIMITS_SIZES;
     }
 
     @Override

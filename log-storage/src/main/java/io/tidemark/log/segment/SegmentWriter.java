@@ -8,6 +8,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
@@ -19,9 +20,9 @@ import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes batches to the active segment: small ones through its mapping unless fsyncs are frequent, others through its
- * channel. The mapping is written only where zeros have allocated the blocks, so a full disk causes an exception and
- * never a SIGBUS.
+ * Writes batches to the active segment, through its mapping or its channel. The channel takes them if fsyncs are
+ * frequent, and takes a replica's large batches. The mapping is written only where zeros have allocated the blocks, so
+ * a full disk causes an exception and never a SIGBUS.
  *
  * <p>The file and its mapping grow in steps. The owner maps the file again before it writes beyond the mapping, and
  * readers keep the old mapping until they release it. Preallocation stops at the end of the mapping, so that no page is
@@ -42,6 +43,8 @@ public final class SegmentWriter {
      * @param reserve the reserve that is asked before blocks are written
      * @param owedBytes the space that the indexes of rolled segments will take
      * @param isGathering whether batches are collected and written through the channel, not stored into the mapping
+     * @param storesAllSizes whether large batches use the mapping too, so that maintenance prepares their pages. That
+     *     makes one writer faster but costs more CPU time, which a broker needs for its other logs.
      */
     public record Settings(
             int segmentBytes,
@@ -51,12 +54,17 @@ public final class SegmentWriter {
             int extentMax,
             DiskReserve reserve,
             LongSupplier owedBytes,
-            boolean isGathering) {}
+            boolean isGathering,
+            boolean storesAllSizes) {}
 
     private static final int PAGE = 4096;
     private static final int MAPPED_MIN = 1 << 20;
-    /** Each step unmaps the written pages, which readers then fault in again, so there should be few. */
     private static final int MAPPED_FACTOR = 4;
+    /**
+     * A larger log maps whole segments, because each step stops preallocation and unmaps the written pages. Under a
+     * limit of the process it continues in steps, which leaves the address space to the host.
+     */
+    private static final int STEPPED_MAX = 4 << 20;
 
     private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
     /**
@@ -173,7 +181,8 @@ public final class SegmentWriter {
         while (step < Math.max(end, settings.logBytes())) {
             step *= MAPPED_FACTOR;
         }
-        final int wanted = segment.isCopied() ? capacity : (int) Math.min(capacity, step);
+        final boolean isWhole = segment.isCopied() || (step > STEPPED_MAX && !SystemFileSystem.limitsSizes());
+        final int wanted = isWhole ? capacity : (int) Math.min(capacity, step);
         try {
             mapExactly(wanted);
         } catch (final NoSpaceException e) {
@@ -228,6 +237,13 @@ public final class SegmentWriter {
     /** How often an append had to preallocate because the maintenance was behind. */
     public long stalls() {
         return stalls;
+    }
+
+    /** Whether a batch fits into this segment and its indexes. */
+    public boolean hasRoom(int sizeInBytes, long lastOffset) {
+        return sizeInBytes <= capacity - segment.size() - gathered
+                && lastOffset - segment.baseOffset() <= Integer.MAX_VALUE
+                && !index.isFull();
     }
 
     /** Whether a batch must go into another segment. */
@@ -378,7 +394,7 @@ public final class SegmentWriter {
             reserve(length);
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
-        final boolean isLarge = length >= LARGE_MIN && !gathers();
+        final boolean isLarge = length >= LARGE_MIN && !gathers() && !isMapped;
         if (!isLarge || segment.size() < staleEnd) {
             reserve(length);
         }
@@ -428,7 +444,7 @@ public final class SegmentWriter {
     }
 
     private boolean chooseMapping(int length) {
-        if (length >= WRITTEN_MIN || !canStore || settings.isGathering()) {
+        if ((length >= WRITTEN_MIN && !settings.storesAllSizes()) || !canStore || settings.isGathering()) {
             return false;
         }
         final int fsyncs = segment.fsyncs();
@@ -454,12 +470,20 @@ public final class SegmentWriter {
         final int at = segment.size();
         final MutableDirectBuffer target = buffer;
         final int skipped = BatchDescriptor.MAGIC;
-        target.putBytes(at + skipped, batch, from + skipped, length - skipped);
+        if (length < PAGE) {
+            target.putBytes(at + skipped, batch, from + skipped, length - skipped);
+        } else if (!PageCopy.copy(batch, from + skipped, target, at + skipped, length - skipped)) {
+            return false;
+        }
         if (stamp != null) {
             stamp.store(target, at);
         }
-        target.putInt(at + BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
-        target.putInt(at + BatchDescriptor.LENGTH, length - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
+        final long stated = (long) length - BatchDescriptor.LENGTH_OVERHEAD;
+        // The epoch follows the length.
+        target.putLong(
+                at + BatchDescriptor.LENGTH,
+                (stated << Integer.SIZE) | Integer.toUnsignedLong(leaderEpoch),
+                BIG_ENDIAN);
         // The checksum does not cover the offset. Writing it last means that a crash leaves zero, which recovery
         // rejects as out of order. The fence prevents reordering.
         VarHandle.releaseFence();

@@ -59,6 +59,10 @@ public final class SizeLimit {
         segmentBytesMax = segmentBytesFor(1);
     }
 
+    public boolean isSet() {
+        return bytesMax != LogConfig.UNLIMITED;
+    }
+
     public boolean appliesTo(LogConfig config) {
         return bytesMax != LogConfig.UNLIMITED
                 && (config.cleanupPolicy() == CleanupPolicy.NONE || LogSettings.isTiered(config));

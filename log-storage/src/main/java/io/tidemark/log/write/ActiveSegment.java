@@ -202,7 +202,8 @@ public final class ActiveSegment {
                         settings.config().extentBytes(),
                         context.reserve(),
                         this::owedBytes,
-                        isGathering));
+                        isGathering,
+                        context.isStandalone()));
     }
 
     /** A fast writer can roll many segments before maintenance writes their indexes, which must not use the reserve. */

@@ -36,6 +36,7 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates and appends batches. All validation precedes the first write. The order is then: write, read back, index,
@@ -58,6 +59,8 @@ public final class LogAppender {
     private final TransactionMarkers transactions;
     private final Runnable settle = this::settle;
     private AppendRules configured;
+    /** The configuration in force, if it neither checks, stamps nor limits records. */
+    private @Nullable LogConfig plainConfig;
     /** Taken after the flush lock. */
     private final Object holdLock = new Object();
     /** Written under {@code holdLock}. */
@@ -196,6 +199,32 @@ public final class LogAppender {
             throw rejected(defect, batch, index, length, rules.batchBytesMax());
         }
         return appendValid(batch, index, length, leaderEpoch, rules);
+    }
+
+    /** Like {@link #appendBuilt}, for a batch of {@link SingleRecordEncoder}, which most logs need only store. */
+    @SuppressWarnings("ReferenceEquality") // A change of the configuration replaces the object.
+    long appendSingle(DirectBuffer batch, int length) {
+        final LogConfig config = settings.config();
+        final int leaderEpoch = segments.epochs().latest();
+        final long offset = end();
+        if (config != plainConfig
+                || leaderEpoch < 0
+                || length > context.batchBytesMax()
+                || offset >= Long.MAX_VALUE - 1) {
+            plainConfig = isPlain(config) ? config : null;
+            return appendBuilt(batch, length);
+        }
+        status.requireWritable();
+        segments.remote().gate().require(offset);
+        store(batch, 0, length, offset, leaderEpoch, false);
+        return offset;
+    }
+
+    private boolean isPlain(LogConfig config) {
+        return !config.cleanupPolicy().compacts()
+                && config.timestampType() == TimestampType.CREATE_TIME
+                && configured.timestampDifferenceMax().compareTo(LogConfig.FOREVER) >= 0
+                && !sizeLimit.isSet();
     }
 
     /** Appends a batch that a builder has just encoded and checksummed, so only this log's limits need checking. */
@@ -496,6 +525,10 @@ public final class LogAppender {
     }
 
     private SegmentWriter writerFor(int length, long baseOffset, long lastOffset) throws IOException {
+        final SegmentWriter writer = active.writer();
+        if (writer != null && use == Use.APPEND && !active.hasRequests() && writer.hasRoom(length, lastOffset)) {
+            return writer;
+        }
         final long end = end();
         // A replicated batch may follow a gap, which recovery would mistake for a lost file if it lay between segments.
         return active.writerFor(

@@ -42,7 +42,7 @@ public final class RecordAppender {
                 Headroom.requireStack();
                 encoder = new SingleRecordEncoder();
             }
-            return appender.appendBuilt(encoder.buffer(), encoder.encode(nowMs, key, value));
+            return appender.appendSingle(encoder.buffer(), encoder.encode(nowMs, key, value));
         }
         final BatchBuilder batch = builderFor(keyLength, valueLength);
         batch.append(nowMs, key, value);
