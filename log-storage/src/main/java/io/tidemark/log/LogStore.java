@@ -614,8 +614,9 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Stores a broker's description of a replica beside its log, atomically and durably. Does nothing when there is no
-     * such log. Must not be called while the log is being opened.
+     * Stores a broker's description of a replica beside its log, atomically and durably. The directory of a new log is
+     * durable only from the log's first flush, and so is this file. Does nothing when there is no such log. Must not be
+     * called while the log is being opened.
      *
      * @param tp the partition
      * @param topicId the topic id
@@ -627,7 +628,10 @@ public final class LogStore implements AutoCloseable {
         synchronized (cycles) {
             requireOpen();
             try {
-                if (directories.isPresent(tp, topicId)) {
+                final OpenLog log = logs.get(tp);
+                if (directories.isPresent(tp, topicId)
+                        && (log == null
+                                || !log.owners().flushPoint().directorySync().tryWriteReplicaMetadata(text))) {
                     ReplicaMetadataFile.write(fileSystem, directories.directoryOf(tp), text);
                 }
             } catch (final IOException e) {

@@ -101,6 +101,7 @@ class EpochFileTest {
         try (LogStore store = CrashScript.open(disk.resolve("data"), fileSystem)) {
             final Log log = openLog(store);
             TestBatches.append(log, 1, "first");
+            log.flush();
             final AtomicReference<Throwable> failure = new AtomicReference<>();
             final Thread maintenance = new Thread(() -> {
                 try {

@@ -1,8 +1,12 @@
 package io.tidemark.log.checkpoint;
 
+import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -27,6 +31,37 @@ public final class ReplicaMetadataFile {
                 failed.addSuppressed(notDeleted);
             }
             throw failed;
+        }
+    }
+
+    /** Replaces the file atomically, but not durably. Returns false on an error, which {@link #write} can report. */
+    public static boolean tryWriteUnsynced(FileSystem fileSystem, Path logDirectory, String text) {
+        final Path path = LogFile.REPLICA.in(logDirectory);
+        try {
+            try (FileHandle file = fileSystem.open(SmallFile.temporaryOf(path), OpenMode.CREATE)) {
+                file.truncate(0);
+                file.write(StandardCharsets.UTF_8.encode(SmallFile.sealed(text)), 0);
+            }
+            SmallFile.rename(fileSystem, path);
+            return true;
+        } catch (final IOException failed) {
+            return false;
+        }
+    }
+
+    /**
+     * Fsyncs the file if it exists. An error in this optional file does not fail the log: if a power failure then loses
+     * the file, the broker writes it again.
+     *
+     * @throws NoDescriptorException if the call should be repeated
+     */
+    public static void force(FileSystem fileSystem, Path logDirectory) throws NoDescriptorException {
+        try (FileHandle file = fileSystem.open(LogFile.REPLICA.in(logDirectory), OpenMode.WRITE)) {
+            file.force();
+        } catch (final NoDescriptorException e) {
+            throw e;
+        } catch (final IOException missingOrFailed) {
+            return;
         }
     }
 }

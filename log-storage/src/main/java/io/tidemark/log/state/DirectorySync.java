@@ -1,5 +1,6 @@
 package io.tidemark.log.state;
 
+import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
@@ -18,6 +19,7 @@ public final class DirectorySync {
     private final Path directory;
     private boolean isNew;
     private boolean isDoubtful;
+    private boolean isReplicaFileUnsynced;
     private volatile long changes;
     private volatile long synced;
 
@@ -32,9 +34,14 @@ public final class DirectorySync {
         changes++;
     }
 
-    /** Records that an earlier process created the directory and may not have synced it. */
-    public synchronized void doubted() {
+    /**
+     * Records that an earlier process created the directory and may not have synced it.
+     *
+     * @param isUnflushedReplica whether it is a replica of which no flush is known
+     */
+    public synchronized void doubted(boolean isUnflushedReplica) {
         isDoubtful = true;
+        isReplicaFileUnsynced = isUnflushedReplica;
         created();
     }
 
@@ -52,6 +59,19 @@ public final class DirectorySync {
         return synced != changes;
     }
 
+    /**
+     * Replaces the replica's metadata without an fsync if not even the log's topic id is durable yet. The first {@link
+     * #sync} then covers both.
+     *
+     * @return false if the caller must replace it durably
+     */
+    public synchronized boolean tryWriteReplicaMetadata(String text) {
+        final boolean isWritten =
+                isNew && !isDoubtful && ReplicaMetadataFile.tryWriteUnsynced(fileSystem, directory, text);
+        isReplicaFileUnsynced |= isWritten;
+        return isWritten;
+    }
+
     public synchronized void sync() throws IOException {
         if (!isPending()) {
             return;
@@ -66,6 +86,9 @@ public final class DirectorySync {
                 file.force();
             }
         }
+        if (isReplicaFileUnsynced) {
+            ReplicaMetadataFile.force(fileSystem, directory);
+        }
         fileSystem.syncDirectory(directory);
         final Path parent = directory.getParent();
         if (isNew && parent != null) {
@@ -73,6 +96,7 @@ public final class DirectorySync {
         }
         isNew = false;
         isDoubtful = false;
+        isReplicaFileUnsynced = false;
         synced = changes;
     }
 }

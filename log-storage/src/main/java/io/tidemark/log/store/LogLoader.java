@@ -289,7 +289,7 @@ public final class LogLoader {
             if (found.isNew()) {
                 directorySync.created();
             } else if (lastStop != LastStop.CLEAN) {
-                directorySync.doubted();
+                directorySync.doubted(!use.isStandalone() && recovered.flushedOffset() == 0);
                 // Sync now, because it needs disk space that may be gone by the first flush.
                 directorySync.sync();
             }

@@ -181,7 +181,7 @@ public final class LogFlusher {
 
     /** The epoch history can be rebuilt, so a full disk only causes a later retry. */
     private int writeEpochs(long nowMs) throws IOException {
-        if (nowMs < epochsDueMs || storedEpochs == segments.epochs()) {
+        if (nowMs < epochsDueMs || storedEpochs == segments.epochs() || isScannedWhole()) {
             return 0;
         }
         synchronized (status.flushLock()) {
@@ -195,6 +195,11 @@ public final class LogFlusher {
                 return 0;
             }
         }
+    }
+
+    /** Recovery reads every batch of such a log anyway, so its epochs wait for the first flush or the close. */
+    private boolean isScannedWhole() {
+        return flushPoint.flushedOffset() == 0 && segments.view().segmentCount() == 1;
     }
 
     private int flushDue(long nowMs) throws IOException {

@@ -95,8 +95,8 @@ final class ClusterWorkTest {
                         }
                         cluster.runFor(8 * SECOND_NS);
                     })
-                    .assertAtMost(FSYNCS, 4.6)
-                    .assertAtMost(FILE_CALLS, 73);
+                    .assertAtMost(FSYNCS, 0.5)
+                    .assertAtMost(FILE_CALLS, 59);
         }
     }
 
