@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * With idempotence (the default with {@link Acks#ALL}), a retried batch is stored once and in order; without it,
  * retries can duplicate or reorder batches.
  *
+ * <p>The client thread runs all callbacks, and completes the futures. The exception is an embedded producer's only
+ * incomplete record, whose future the sending thread may complete while it waits, if no stage depends on it.
+ *
  * <p>Each send completes exactly once, in send order per partition, with a position or a {@link TidemarkException}.
  * {@link TidemarkException#outcomeUnknown()} indicates that a failed record may still be stored, as after a {@link
  * DeliveryTimeoutException} or a {@link ClientClosedException}.
@@ -89,7 +92,7 @@ public interface Producer extends AutoCloseable {
      * @param topic the topic name
      * @param key the key, or null
      * @param value the value, or null
-     * @return completed by the client's thread; fails with {@link UnknownTopicException} if the topic is unknown
+     * @return the record's position; fails with {@link UnknownTopicException} if the topic is unknown
      * @throws BackPressureException if the buffer stays full for the block timeout; the record is not sent
      * @throws ClientClosedException if the producer or its client is closed
      * @throws IllegalArgumentException if the record exceeds 15 MiB; a smaller one above the
@@ -140,7 +143,7 @@ public interface Producer extends AutoCloseable {
      * @param key the key, or null
      * @param value the value, or null
      * @param headers copied before this returns; may be reused
-     * @return a future that the client thread completes
+     * @return the record's position
      */
     CompletableFuture<RecordPosition> send(
             String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers);
@@ -153,7 +156,7 @@ public interface Producer extends AutoCloseable {
      * @param key the key, or null
      * @param value the value, or null
      * @param headers copied before this returns; may be reused
-     * @return a future that the client thread completes
+     * @return the record's position
      */
     CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers);

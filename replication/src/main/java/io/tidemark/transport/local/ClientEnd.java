@@ -99,17 +99,36 @@ public final class ClientEnd extends LocalConnection {
             if (reply == null) {
                 break;
             }
-            try {
-                handler.onFrame(this, reply.frame());
-            } finally {
-                reply.release();
-            }
+            deliver(reply);
             count++;
         }
         if (count > 0 && !closed) {
             handler.onReadComplete(this);
         }
         return count;
+    }
+
+    private void deliver(LocalMessage reply) {
+        try {
+            handler.onFrame(this, reply.frame());
+        } finally {
+            reply.release();
+        }
+    }
+
+    /** Has the lane unpark the caller for a reply. Returns null if another thread is waiting. Thread-safe. */
+    public @Nullable AwaitedReply await(long correlationId) {
+        AwaitedReply wait = new AwaitedReply(channel, correlationId);
+        return channel.awaited.compareAndSet(null, wait) ? wait : null;
+    }
+
+    /** Calls the handler for this reply only, and returns false if it is not the next one. */
+    public boolean poll(AwaitedReply wait) {
+        LocalMessage reply = reading && !closed ? channel.pollReply(wait) : null;
+        if (reply != null) {
+            deliver(reply);
+        }
+        return reply != null;
     }
 
     /** Returns the size of the requests that the lane has not handled yet. */

@@ -79,6 +79,10 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
     private static final class LaneEnd extends LocalConnection {
         private final ReplyMemory.Account memory = new ReplyMemory.Account();
 
+        // Since the last flush.
+        private boolean hasAwaitedReply;
+        private boolean hasOtherReply;
+
         LaneEnd(LocalChannel channel, long number) {
             super(channel, number);
         }
@@ -95,7 +99,11 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
 
         @Override
         void enqueue(LocalMessage reply) {
-            channel.addReply(reply);
+            if (channel.addReply(reply)) {
+                hasAwaitedReply = true;
+            } else {
+                hasOtherReply = true;
+            }
         }
 
         @Override
@@ -110,7 +118,11 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
 
         @Override
         public void flush() {
-            channel.wakeClient();
+            if (hasOtherReply || !hasAwaitedReply) {
+                channel.wakeClient();
+            }
+            hasAwaitedReply = false;
+            hasOtherReply = false;
         }
 
         @Override

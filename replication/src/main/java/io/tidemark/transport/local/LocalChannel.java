@@ -3,6 +3,8 @@ package io.tidemark.transport.local;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** The state that the two ends of an in-process connection share. Thread-safe and lock-free. */
@@ -15,6 +17,8 @@ final class LocalChannel {
 
     /** The failed allocation that made either end close, which the lane reports. */
     volatile @Nullable OutOfMemoryError failure;
+
+    final AtomicReference<@Nullable AwaitedReply> awaited = new AtomicReference<>();
 
     private final Runnable wakeClient;
     private final String peer;
@@ -81,12 +85,28 @@ final class LocalChannel {
         request.release();
     }
 
-    void addReply(LocalMessage reply) {
+    /** Returns true if a thread awaited the reply, so that the client need not be woken for it. */
+    boolean addReply(LocalMessage reply) {
+        AwaitedReply wait = awaited.get();
+        // First, because the client owns the reply once it is queued.
+        boolean isAwaited = wait != null && wait.is(reply);
         replies.add(reply);
         if (closedByClient) {
             // The client may have drained the queue for the last time, and a reply can hold a lease.
             discardReplies();
         }
+        if (wait != null && isAwaited && awaited.compareAndSet(wait, null)) {
+            LockSupport.unpark(wait.thread);
+            return true;
+        }
+        return false;
+    }
+
+    /** Removes the next reply if it is the awaited one. Only for the client's end. */
+    @Nullable
+    LocalMessage pollReply(AwaitedReply wait) {
+        LocalMessage next = replies.peek();
+        return next != null && wait.is(next) ? replies.poll() : null;
     }
 
     @Nullable

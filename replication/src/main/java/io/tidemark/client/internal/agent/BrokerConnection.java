@@ -8,6 +8,7 @@ import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
+import io.tidemark.transport.local.ClientEnd;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageReader;
@@ -126,6 +127,16 @@ public final class BrokerConnection implements ConnectionHandler {
     /** Returns whether the connection is ready and its send buffer is below the high-water mark. */
     public boolean isWritable() {
         return state == State.READY && connection != null && connection.isWritable();
+    }
+
+    /** Returns the connection if it is writable and leads to a broker in this process, and otherwise null. */
+    public @Nullable ClientEnd localEnd() {
+        return isWritable() && connection instanceof ClientEnd end ? end : null;
+    }
+
+    /** Returns the correlation id of the latest request. */
+    public long lastCorrelationId() {
+        return nextCorrelationId - 1;
     }
 
     public boolean isReady() {

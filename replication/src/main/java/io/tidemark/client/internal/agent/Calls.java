@@ -21,6 +21,12 @@ public final class Calls {
         return call;
     }
 
+    /** Sends a new call at once if its broker is in this process, and returns whether that leaves nothing to do. */
+    public boolean trySendInProcess(Call<?> call, MetadataSnapshot view, long nowNs) {
+        final BrokerConnection target = call.target(view, connections, nowNs);
+        return target != null && target.localEnd() != null && !tick(call, view, nowNs) && target.localEnd() != null;
+    }
+
     boolean isBusy() {
         return !calls.isEmpty();
     }

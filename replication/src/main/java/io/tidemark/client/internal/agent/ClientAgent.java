@@ -11,6 +11,7 @@ import io.tidemark.transport.IdleYield;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.Transport;
 import io.tidemark.transport.TransportFactory;
+import io.tidemark.transport.local.LocalTransport;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;
@@ -38,8 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The client's duty cycle: polls the network, runs application commands, drives its tasks and calls, then
- * flushes once. Application threads interact with it only through {@link #execute}, {@link #wakeUp} and published
- * state.
+ * flushes once. Application threads interact with it only through {@link #execute}, {@link #wakeUp}, {@link
+ * #tryRunWhileParked} and published state. What is marked "client thread only" may also be used by a step of the third.
  *
  * <p>A cycle that runs out of memory is repeated, so every step and command must allocate before it changes anything,
  * or be idempotent. Any other throwable fails the client. {@link #onClose} is repeated in the same way.
@@ -59,6 +61,9 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private static final int COMMAND_ATTEMPTS_MAX = 1500;
 
     private static final long AWAIT_MS = 100;
+
+    /** The parked thread notices a caller's request up to {@link #PARK_IDLE_NS} late, so timeouts must be longer. */
+    public static final long LENDING_TIMEOUT_MIN_NS = 10 * PARK_IDLE_NS;
 
     /** How long a close waits for a client thread that makes no progress: its timeout, within these bounds. */
     private static final long STALL_MIN_MS = 2_000;
@@ -107,6 +112,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private volatile boolean isCleanedUp;
     private volatile boolean progressWanted;
     private volatile @Nullable Transport transport;
+
     private volatile @Nullable Thread thread;
     private volatile @Nullable ClientClosedException ended;
     private volatile boolean stopping;
@@ -161,10 +167,13 @@ public final class ClientAgent implements Agent, IdleStrategy {
     @Override
     public void onStart() {
         thread = Thread.currentThread();
-        final Transport opened = transports.open(roleName());
-        transport = opened;
+        transport = transports.open(roleName());
+        if (transport instanceof LocalTransport local
+                && Deadlines.durationNs(config.requestTimeout()) >= LENDING_TIMEOUT_MIN_NS) {
+            transport = new LendingTransport(local);
+        }
         final BrokerConnections connections =
-                new BrokerConnections(bootstrap, opened, Deadlines.durationNs(config.connectTimeout()), cluster);
+                new BrokerConnections(bootstrap, transport(), Deadlines.durationNs(config.connectTimeout()), cluster);
         deadlinesAtNs = clocks.nanoClock().nanoTime();
         final Context made = new Context(
                 this,
@@ -379,6 +388,9 @@ public final class ClientAgent implements Agent, IdleStrategy {
      * progress to {@link #awaitClose}.
      */
     public void clearInterrupt() {
+        if (!isOwnThread()) {
+            return;
+        }
         if (progressWanted) {
             progressWanted = false;
             progress.incrementAndGet();
@@ -478,6 +490,33 @@ public final class ClientAgent implements Agent, IdleStrategy {
                 // The thread never parks for long.
             }
         }
+    }
+
+    /**
+     * Runs a step on the caller's thread in place of the client's, if that is parked and has no commands. This saves a
+     * wake-up. The step must not block, run the application's code or use a socket. Thread-safe, and never throws.
+     *
+     * @return the result of the step; false if it did not run, or ran out of memory as a cycle may
+     */
+    public <T> boolean tryRunWhileParked(Predicate<T> step, T argument) {
+        if (!(transport instanceof LendingTransport current) || !current.tryBorrow()) {
+            return false;
+        }
+        try {
+            return !hasCommands() && !isFailed() && step.test(argument);
+        } catch (OutOfMemoryError e) {
+            return false;
+        } catch (Throwable e) {
+            fail(e);
+            return false;
+        } finally {
+            current.state = LendingTransport.FREE;
+        }
+    }
+
+    /** Returns how long a waiting thread may yield before it parks. */
+    public long yieldNs() {
+        return yieldNs;
     }
 
     /** Returns whether the caller is on the client thread, as in a callback, and so must not block. */

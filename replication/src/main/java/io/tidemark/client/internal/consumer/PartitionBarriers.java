@@ -65,6 +65,13 @@ final class PartitionBarriers {
         return waiters.isEmpty();
     }
 
+    /** Like the first {@link #tick}, and returns whether the request has also reached a broker in this process. */
+    boolean trySendInProcess(long nowNs) {
+        return !tick(nowNs)
+                && call != null
+                && context.calls().trySendInProcess(call, context.metadata().view(), nowNs);
+    }
+
     private void deliver(CompletableFuture<Long> result) {
         final long endOffset;
         try {

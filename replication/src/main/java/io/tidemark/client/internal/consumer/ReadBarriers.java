@@ -10,8 +10,10 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +27,10 @@ final class ReadBarriers {
     private final ClientAgent.Context context;
     private final Semaphore room = new Semaphore(WAITING_MAX);
     private final Map<TopicPartition, PartitionBarriers> waiting = new LinkedHashMap<>();
+    private final Predicate<Barrier> sendAlone = this::sendAlone;
     private @Nullable TidemarkException ended;
+    /** Whether the client thread has loaded the classes for a barrier, for which a caller's stack may be too small. */
+    private boolean hasServed;
 
     ReadBarriers(ClientAgent.Context context) {
         this.context = context;
@@ -51,7 +56,9 @@ final class ReadBarriers {
                     "too many read barriers are incomplete: max=" + WAITING_MAX + "; wait for earlier ones"));
         }
         try {
-            context.agent().execute(() -> add(barrier));
+            if (!context.agent().tryRunWhileParked(sendAlone, barrier)) {
+                context.agent().execute(() -> add(barrier));
+            }
         } catch (TidemarkException closed) {
             room.release(barrier.offsets.size());
             barrier.result.completeExceptionally(closed);
@@ -62,7 +69,28 @@ final class ReadBarriers {
         return barrier.result;
     }
 
+    /** Nothing depends on the result yet, so no code of the application can run here. */
+    private boolean sendAlone(Barrier barrier) {
+        if (!hasServed || ended != null || barrier.missing != 1 || !waiting.isEmpty()) {
+            return false;
+        }
+        final TopicPartition name = barrier.offsets.keySet().iterator().next();
+        if (name.partition() >= context.metadata().view().partitionCount(name.topic())) {
+            return false;
+        }
+        add(barrier);
+        if (!Objects.requireNonNull(waiting.get(name))
+                .trySendInProcess(context.clock().nanoTime())) {
+            context.agent().wakeUp();
+        }
+        return true;
+    }
+
     private void add(Barrier barrier) {
+        if (barrier.added > 0 && barrier.added == barrier.offsets.size()) {
+            // Its caller added it, and then ran out of memory.
+            return;
+        }
         if (ended != null) {
             barrier.result.completeExceptionally(ended);
             room.release(barrier.missing);
@@ -113,6 +141,7 @@ final class ReadBarriers {
 
         @Override
         public void complete(TopicPartition partition, long endOffset) {
+            hasServed = true;
             offsets.put(partition, endOffset);
             if (missing == 1) {
                 result.complete(offsets);

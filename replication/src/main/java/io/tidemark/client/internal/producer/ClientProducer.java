@@ -59,6 +59,7 @@ final class ClientProducer implements Producer {
     private final EpochClock epochClock;
     private final BatchPool pool;
     private final Sender sender;
+    private final LoneSends lone;
     private final @Nullable ProducerTransactions transactions;
     private final DeferredSends deferred;
     private final ConditionalAppends conditional;
@@ -80,16 +81,23 @@ final class ClientProducer implements Producer {
         this.metadata = context.metadata();
         this.clock = context.clock();
         this.epochClock = context.epochClock();
-        final BatchLimit limit = context.connections().batchLimit();
+
         final Compressors compressors = owner.compressors();
         this.pool = new BatchPool(
-                new BatchSizes(config.batchBytes(), config.bufferBytes(), config.batchGrowth(), limit), host);
+                new BatchSizes(
+                        config.batchBytes(),
+                        config.bufferBytes(),
+                        config.batchGrowth(),
+                        context.connections().batchLimit()),
+                host);
         this.sender =
                 new Sender(config, pool, context, compressors.source(config.compression()), flushes, this::isFlushed);
+        this.lone = new LoneSends(config, context, sender);
         this.transactions = sender.transactions();
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
-        this.conditional = new ConditionalAppends(config, context, compressors.source(config.compression()), host);
+        this.conditional =
+                new ConditionalAppends(config, context, compressors.source(config.compression()), host, lone);
         this.deferred =
                 new DeferredSends(agent, Math.min(config.bufferBytes(), host.waitingBytesMax()), deliveryTimeoutNs);
     }
@@ -117,7 +125,7 @@ final class ClientProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordPosition> send(ProducerRecord record) {
-        final SendFuture future = new SendFuture(agent);
+        final SendFuture future = new SendFuture(lone);
         append(record, future);
         return future;
     }
@@ -129,7 +137,7 @@ final class ClientProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordPosition> send(String topic, byte @Nullable [] key, byte @Nullable [] value) {
-        final SendFuture future = new SendFuture(agent);
+        final SendFuture future = new SendFuture(lone);
         append(topic, BY_KEY, key, value, null, future);
         return future;
     }
@@ -142,7 +150,7 @@ final class ClientProducer implements Producer {
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final SendFuture future = new SendFuture(agent);
+        final SendFuture future = new SendFuture(lone);
         append(topic, BY_KEY, key, value, headers, future);
         return future;
     }
@@ -160,7 +168,7 @@ final class ClientProducer implements Producer {
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value) {
-        final SendFuture future = new SendFuture(agent);
+        final SendFuture future = new SendFuture(lone);
         append(topic, partition, key, value, null, future);
         return future;
     }
@@ -174,7 +182,7 @@ final class ClientProducer implements Producer {
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final SendFuture future = new SendFuture(agent);
+        final SendFuture future = new SendFuture(lone);
         append(topic, partition, key, value, headers, future);
         return future;
     }
@@ -587,7 +595,7 @@ final class ClientProducer implements Producer {
     /** Throws only if there is no stack for the unlock, which the caller must then do without a call. */
     private void endAppend(PartitionQueue queue) {
         if (queue.endAppend()) {
-            sender.onNewBatch(queue);
+            lone.onNewBatch(queue);
         }
     }
 

@@ -40,6 +40,7 @@ final class ConditionalAppends {
     private final HostMemory host;
     private final int overheadBytes;
     private final ClientAgent.Context context;
+    private final LoneSends lone;
     private final Compressors.@Nullable Source compression;
     private final ProducerIdentity identity = new ProducerIdentity(true, false);
     private final Map<Target, Partition> partitions = new HashMap<>();
@@ -72,7 +73,9 @@ final class ConditionalAppends {
             ProducerConfig config,
             ClientAgent.Context context,
             Compressors.@Nullable Source compression,
-            HostMemory host) {
+            HostMemory host,
+            LoneSends lone) {
+        this.lone = lone;
         this.config = config;
         this.context = context;
         this.compression = compression;
@@ -125,8 +128,7 @@ final class ConditionalAppends {
         final long deadlineNs = Deadlines.after(nowNs, Deadlines.durationNs(config.deliveryTimeout()));
         final ConditionalAppendCall call =
                 new ConditionalAppendCall(batch, identity, context, deadlineNs, config.retries());
-        return new Append(
-                batch, call, bytes, nowNs, new SendFuture(context.agent()), new AtomicBoolean(), new CountDownLatch(1));
+        return new Append(batch, call, bytes, nowNs, new SendFuture(lone), new AtomicBoolean(), new CountDownLatch(1));
     }
 
     private boolean reserve(int bytes) {

@@ -436,6 +436,17 @@ final class ProducerBatch {
         compression = null;
     }
 
+    /** Returns the base offset if the whole batch is stored, and otherwise -1. */
+    long storedOffset() {
+        return state == State.DONE && failure == null && parts == null ? baseOffset : RecordPosition.NO_OFFSET;
+    }
+
+    /** Returns the callback of a batch with one record, and otherwise null. */
+    @Nullable
+    OffsetCallback onlyCallback() {
+        return recordCount() == 1 ? callbacks[0] : null;
+    }
+
     /** Returns the number of failed records of a batch that is done. */
     int failedCount() {
         if (parts != null) {

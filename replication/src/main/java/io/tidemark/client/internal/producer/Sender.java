@@ -32,14 +32,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.EpochClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and completes one producer's batches. Client thread only, except for {@link #onNewBatch}.
+ * Sends and completes one producer's batches. Client thread only.
  *
  * <p>At most {@link PartitionQueue#WINDOW_MAX} batches per partition are in flight. They complete in send order and are
  * retried in that order with their original sequences. The broker rejects a batch that overtakes a lost one, and it is
@@ -72,8 +71,8 @@ final class Sender {
     private final @Nullable ProducerTransactions transactions;
     private final ClientAgent agent;
     private final EpochClock epochClock;
-    /** A stack linked through the queues, so that a send allocates no node. */
-    private final AtomicReference<@Nullable PartitionQueue> newlyListed = new AtomicReference<>();
+    /** The only part that other threads use. */
+    final ListedQueues listed = new ListedQueues();
 
     private final List<PartitionQueue> active = new ArrayList<>();
     private final LateFailures lateFailures = new LateFailures();
@@ -81,9 +80,6 @@ final class Sender {
     private final MessageReader reader = new MessageReader();
     private final Flushes flushes;
     private final SplittableRandom order = new SplittableRandom(1);
-
-    /** Queues that were taken off the stack. A field, so that a failed allocation loses none. */
-    private @Nullable PartitionQueue arriving;
 
     private long nowNs;
     private long timersAtNs;
@@ -127,37 +123,40 @@ final class Sender {
         return transactions;
     }
 
-    /** Reports that a queue has a new batch. Thread-safe. */
-    void onNewBatch(PartitionQueue queue) {
-        if (queue.list()) {
-            PartitionQueue top;
-            do {
-                top = newlyListed.get();
-                queue.nextListed(top);
-            } while (!newlyListed.compareAndSet(top, queue));
+    /**
+     * Sends a newly listed queue if no other has batches and its leader is in this process. Runs no callback.
+     *
+     * @return the connection if one batch is in flight on it and nothing else is due; otherwise null
+     */
+    @Nullable
+    BrokerConnection sendAlone(PartitionQueue queue, long now) {
+        final BrokerConnection leader = active.isEmpty() ? leaderOf(queue) : null;
+        if (leader == null || leader.localEnd() == null || !queue.route().isConfirmed()) {
+            return null;
         }
-        if (!queue.isWindowFull()) {
-            agent.wakeUp();
-        }
+        nowNs = now;
+        listed.moveTo(active, metadata.mark());
+        metadata.markInUse();
+        final boolean isSent = active.size() == 1 && active.get(0) == queue && send(queue, false) == 1;
+        return isSent && queue.hasBatchInFlight() ? leader : null;
+    }
+
+    /** Completes the stored batch of {@link #sendAlone}, and returns whether that leaves nothing to do. */
+    boolean finishAlone(PartitionQueue queue, long now) {
+        nowNs = now;
+        completeFirst(queue);
+        return queue.unlist() && active.remove(queue) && identity.isReady();
     }
 
     /** Whether every record is completed. */
     boolean isIdle() {
-        return active.isEmpty() && arriving == null && newlyListed.get() == null;
+        return active.isEmpty() && listed.isEmpty();
     }
 
     /** Sends and completes the batches that are due, and returns their number. */
     int tick(long now) {
         nowNs = now;
-        if (arriving == null && newlyListed.get() != null) {
-            arriving = newlyListed.getAndSet(null);
-        }
-        final int end = active.size();
-        while (arriving != null) {
-            active.add(end, arriving);
-            arriving.metadataMark(metadata.mark());
-            arriving = arriving.nextListed();
-        }
+        listed.moveTo(active, metadata.mark());
         pool.trim(now);
         lateFailures.tick(now);
         if (active.isEmpty()) {
@@ -494,27 +493,29 @@ final class Sender {
     }
 
     private int complete(PartitionQueue queue) {
-        final ArrayDeque<ProducerBatch> window = queue.window();
         int count = 0;
-        ProducerBatch first = window.peekFirst();
-        while (first != null && first.state() == ProducerBatch.State.DONE) {
-            final TidemarkException failure = transactions == null ? null : first.firstFailure();
-            if (transactions != null && failure != null) {
-                transactions.onSendFailed(failure);
-            }
-            window.removeFirst();
-            try {
-                first.countIn(agent.metrics(), nowNs);
-                lateFailures.check(first, nowNs);
-            } finally {
-                first.complete(queue.topic(), queue.partition(), agent);
-                queue.completed(first);
-                flushes.onProgress();
-            }
+        while (!queue.window().isEmpty() && queue.window().getFirst().state() == ProducerBatch.State.DONE) {
+            completeFirst(queue);
             count++;
-            first = window.peekFirst();
         }
         return count;
+    }
+
+    private void completeFirst(PartitionQueue queue) {
+        final ProducerBatch first = queue.window().getFirst();
+        final TidemarkException failure = transactions == null ? null : first.firstFailure();
+        if (transactions != null && failure != null) {
+            transactions.onSendFailed(failure);
+        }
+        queue.window().removeFirst();
+        try {
+            first.countIn(agent.metrics(), nowNs);
+            lateFailures.check(first, nowNs);
+        } finally {
+            first.complete(queue.topic(), queue.partition(), agent);
+            queue.completed(first);
+            flushes.onProgress();
+        }
     }
 
     /** Fails all incomplete batches and rejects further records. */
