@@ -8,11 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.UUID;
+import org.agrona.IoUtil;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** F05: a killed broker's directory on a real file system is a copy only if its files were replaced. */
 @EnabledOnOs(OS.LINUX)
@@ -66,6 +69,32 @@ class ReplacedFilesTest {
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             assertEquals(6, store.life().beginIncarnation(7));
             assertEquals(6, store.life().copiedAt());
+        }
+    }
+
+    // A disk's snapshot may lack the directory of a log that was never flushed, whereas a kill cannot lose it.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldCountAMissingUnflushedLogAsLostOnlyAfterAKill(boolean isRestored) throws IOException {
+        final TopicPartition fresh = new TopicPartition("fresh", 0);
+        try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
+            // The close checkpoints its recovery point of 0.
+            store.openLog(fresh, new UUID(1, 3), LogConfig.defaults());
+        }
+        final LogStore killed = LogStore.open(data, LogStoreConfig.defaults());
+        TestBatches.append(killed.openLog(fresh, new UUID(1, 3), LogConfig.defaults()), 1, "a");
+
+        killed.abandon();
+        IoUtil.delete(data.resolve(fresh.toString()).toFile(), false);
+        final Path identity = data.resolve("meta.properties");
+        while (isRestored && changedMs(identity) <= changedMs(data)) {
+            Files.setLastModifiedTime(identity, FileTime.fromMillis(0));
+        }
+
+        try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
+            assertEquals(!isRestored, store.life().lostLogs().contains(fresh));
+            store.life().beginIncarnation(6);
+            assertEquals(isRestored ? 6 : 0, store.life().copiedAt());
         }
     }
 

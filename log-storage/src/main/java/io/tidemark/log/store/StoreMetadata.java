@@ -125,8 +125,9 @@ public final class StoreMetadata {
     private List<TopicPartition> findOrphaned() throws IOException {
         final Set<TopicPartition> lost = new LinkedHashSet<>();
         // A process crash loses neither directories nor unflushed data. A machine crash can, but is detected
-        // separately.
-        final boolean isKilled = isMachineSame && unrecoveredAtStop == null && !hasMachineEnded;
+        // separately. So is a restored snapshot of a broker, which may also lack a directory that was never flushed.
+        final boolean isRestored = isBrokers() && copies.areFilesReplaced();
+        final boolean isKilled = isMachineSame && unrecoveredAtStop == null && !hasMachineEnded && !isRestored;
         // A log that the store removed keeps a renamed directory until no checkpoint refers to it.
         final Set<String> movedAside = new LogDirectories(fileSystem, directory).movedAside();
         for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords(!isBrokers())) {

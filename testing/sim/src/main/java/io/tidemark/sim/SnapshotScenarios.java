@@ -11,6 +11,8 @@ final class SnapshotScenarios {
     /** Longer than any wait of the controller. */
     private static final long ABSENCE_NS = 15 * SECOND_NS;
 
+    // A snapshot from before the first flush may lack the log's directory, which is noticed by other means too.
+    @Setup(fsynced = true)
     void shouldNotElectRestoredFilesAfterAllBrokersWereKilled(Scenario scenario) {
         restore(scenario, List.of(scenario.leader()), SimBroker::restore, 0);
     }
