@@ -45,7 +45,7 @@ final class BarrierScenarios {
     }
 
     // The followers do not have the last high watermark when the leader dies, and cannot reach each other.
-    @Setup(brokers = 4)
+    @Setup(brokers = 4, seed = 3)
     void shouldCoverRecordsAboveTheHighWatermarkOfANewLeader(Scenario scenario) {
         BarrierReader reader = new BarrierReader(scenario.cluster, scenario.client);
         scenario.awaitFreeController();

@@ -28,7 +28,7 @@ final class HandoverScenarios {
 
     // I-23: B has caught up, but the write that elects it is delayed. A may acknowledge again only when that write can
     // no longer succeed.
-    @Setup(brokers = 4)
+    @Setup(brokers = 4, seed = 3)
     void shouldFenceADelayedElectionBeforeAcknowledgingAgain(Scenario scenario) {
         SimBroker a = begin(scenario);
         SimBroker b = prefer(scenario, scenario.replica(0, a));

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class Scenario implements AutoCloseable {
     static final long SECOND_NS = 1_000_000_000L;
     private static final long BOUND_NS = 60 * SECOND_NS;
-    private static final long SEED = 1;
+    static final long SEED = 1;
 
     final SimCluster cluster;
     final SimClient client;
@@ -22,13 +22,13 @@ final class Scenario implements AutoCloseable {
     private boolean hasEnded;
 
     Scenario(int brokers, int replicationFactor, int minIsr) {
-        this(Parameters.plain(brokers, 1, replicationFactor, minIsr));
+        this(Parameters.plain(brokers, 1, replicationFactor, minIsr), SEED);
     }
 
-    private Scenario(Parameters parameters) {
-        run = new SimRun(SEED, parameters, List.of(), false);
-        cluster = new SimCluster(SEED, parameters, false);
-        nemesis = new Nemesis(cluster, SEED);
+    private Scenario(Parameters parameters, long seed) {
+        run = new SimRun(seed, parameters, List.of(), false);
+        cluster = new SimCluster(seed, parameters, false);
+        nemesis = new Nemesis(cluster, seed);
         run.start(cluster);
         client = cluster.clients().get(0);
         client.open();
@@ -42,8 +42,9 @@ final class Scenario implements AutoCloseable {
         }
         Parameters.Modes modes = new Parameters.Modes(
                 setup.fsynced(), setup.continuesAcksAll(), setup.lanes(), setup.silenceMs(), setup.windows());
-        return new Scenario(Parameters.plain(
-                setup.brokers(), setup.partitions(), setup.replicationFactor(), setup.minIsr(), modes));
+        return new Scenario(
+                Parameters.plain(setup.brokers(), setup.partitions(), setup.replicationFactor(), setup.minIsr(), modes),
+                setup.seed());
     }
 
     PartitionModel model() {

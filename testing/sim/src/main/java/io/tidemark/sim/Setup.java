@@ -31,4 +31,7 @@ import java.lang.annotation.Target;
 
     /** Whether the disks have the rules of Windows. */
     boolean windows() default false;
+
+    /** The seed of the schedule. Choose another if the scenario no longer reaches the state that its mutant needs. */
+    long seed() default Scenario.SEED;
 }
