@@ -124,11 +124,12 @@ public class ManyPartitionsBenchmark {
             cluster.client().admin().createTopic(topics[i], count, brokers, brokers);
         }
         // A producer that retries while the logs are created would slow their creation, and could time out.
-        awaitInEveryLog("tidemark.replica");
+        awaitInEveryLog("00000000000000000000.log");
         try (Producer first = cluster.client().producer()) {
             send(first, partitions);
         }
-        awaitInEveryLog("leader-epoch-checkpoint");
+        awaitInEveryLog("tidemark.replica");
+        
         heapBytes = (double) (liveHeapBytes() - emptyBytes) / partitions / brokers;
         producer = cluster.client().producer();
     }
@@ -172,7 +173,7 @@ public class ManyPartitionsBenchmark {
                 Path log = cluster.dataDirectory(broker)
                         .resolve(topics[i / TOPIC_PARTITIONS] + "-" + i % TOPIC_PARTITIONS);
                 while (!Files.exists(log.resolve(file))) {
-                    if (System.nanoTime() - startNs > TimeUnit.MINUTES.toNanos(10)) {
+                    if (System.nanoTime() - startNs > TimeUnit.MINUTES.toNanos(4)) {
                         throw new IllegalStateException("timed out waiting for a file: file=" + log.resolve(file));
                     }
                     TimeUnit.MILLISECONDS.sleep(50);
