@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -15,6 +16,8 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ReadFrom;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.layout.LogFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,7 +64,9 @@ class MissedTombstonesTest {
                 }
                 producer.send(TOPIC, "a".getBytes(UTF_8), null).join();
                 producer.send(TOPIC, "end".getBytes(UTF_8), VALUE).join();
-                Cluster.await("compaction", () -> readAll(client).equals(List.of("b", "c", "a", "end")));
+                // A consumer that begins during the pass could still read deleted values, so it would be told too.
+                Cluster.await("the end of compaction", () -> isCompacted(cluster, 1) && isCompacted(cluster, 2));
+                assertEquals(List.of("b", "c", "a", "end"), readAll(client));
                 commitAfter(client, "late", "b");
 
                 client.admin().alterTopic(TOPIC, Map.of("delete.retention.ms", "0"));
@@ -102,6 +107,12 @@ class MissedTombstonesTest {
                 requireOnlyEarlyIsTold(client);
             }
         }
+    }
+
+    private static boolean isCompacted(Cluster cluster, int broker) {
+        Path file = LogFile.CLEANER.in(cluster.directory(broker).resolve(TOPIC + "-0"));
+        return Files.exists(file)
+                && assertDoesNotThrow(() -> Files.readString(file)).contains("cleanedOffset=4\n");
     }
 
     private static void requireOnlyEarlyIsTold(Client client) {
