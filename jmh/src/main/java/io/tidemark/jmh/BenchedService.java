@@ -4,14 +4,13 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.local.LocalStore;
-import io.tidemark.jmh.cluster.LoopbackPorts;
+import io.tidemark.jmh.cluster.LoopbackEtcd;
 import io.tidemark.jmh.cluster.LoopbackZooKeeper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
-import java.util.List;
 import java.util.stream.Stream;
 import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
 
@@ -102,47 +101,21 @@ abstract class BenchedService implements AutoCloseable {
 
     /** An etcd child process that fsyncs each transaction. */
     private static final class Etcd extends BenchedService {
-        private final Process process;
-        private final int port;
+        private final LoopbackEtcd server;
 
         Etcd(Path directory) {
             super(directory);
-            int[] ports = LoopbackPorts.take(2);
-            port = ports[0];
-            String client = "http://127.0.0.1:" + port;
-            String peer = "http://127.0.0.1:" + ports[1];
-            ProcessBuilder builder = new ProcessBuilder(List.of(
-                    "etcd",
-                    "--data-dir",
-                    directory.resolve("data").toString(),
-                    "--listen-client-urls",
-                    client,
-                    "--advertise-client-urls",
-                    client,
-                    "--listen-peer-urls",
-                    peer,
-                    "--initial-advertise-peer-urls",
-                    peer,
-                    "--initial-cluster",
-                    "default=" + peer));
-            builder.redirectErrorStream(true)
-                    .redirectOutput(directory.resolve("etcd.log").toFile());
-            try {
-                process = builder.start();
-            } catch (IOException failed) {
-                throw new UncheckedIOException("etcd cannot be started; install Debian's etcd-server", failed);
-            }
+            server = LoopbackEtcd.start(directory);
         }
 
         @Override
         Coordination open(String name) {
-            return Coordinations.open("etcd://127.0.0.1:" + port + "/bench", config(name));
+            return Coordinations.open(server.uri(), config(name));
         }
 
         @Override
         void stop() {
-            process.destroyForcibly();
-            process.onExit().join();
+            server.process().destroyForcibly().onExit().join();
         }
     }
 }

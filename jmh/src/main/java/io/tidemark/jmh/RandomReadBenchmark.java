@@ -179,10 +179,18 @@ public class RandomReadBenchmark extends PeerBenchmark {
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark, BenchmarkParams params) throws IOException {
             directory = new BenchmarkDirectory();
-            log = params.getBenchmark().endsWith("Seek")
+            log = openQueue(benchmark, params);
+            log.append(Math.toIntExact(FilledLogs.records(benchmark.logBytes(), 1, benchmark.valueBytes)));
+            if (params.getBenchmark().contains("Reopened")) {
+                log.close();
+                log = openQueue(benchmark, params);
+            }
+        }
+
+        private ChronicleLog openQueue(RandomReadBenchmark benchmark, BenchmarkParams params) {
+            return params.getBenchmark().endsWith("Seek")
                     ? new ChronicleLog(directory.path(), benchmark.valueBytes, 16)
                     : new ChronicleLog(directory.path(), benchmark.valueBytes);
-            log.append(Math.toIntExact(FilledLogs.records(benchmark.logBytes(), 1, benchmark.valueBytes)));
         }
 
         @TearDown(Level.Trial)
@@ -203,6 +211,12 @@ public class RandomReadBenchmark extends PeerBenchmark {
 
     @Benchmark
     public long chronicleSeek(ChronicleState state) {
+        return chronicle(state);
+    }
+
+    /** Uses a queue that was closed after it was written, as Tidemark's log always is. */
+    @Benchmark
+    public long chronicleReopenedSeek(ChronicleState state) {
         return chronicle(state);
     }
 }

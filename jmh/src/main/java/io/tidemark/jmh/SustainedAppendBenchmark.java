@@ -17,17 +17,20 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
+import org.openjdk.jmh.infra.BenchmarkParams;
+import org.openjdk.jmh.infra.IterationParams;
+import org.openjdk.jmh.runner.IterationType;
 
 /**
  * Measures the time for one writer to append 128 MiB to a new log, without fsync.
  *
- * <p>Unlike {@link AppendBenchmark}, this includes opening and maintenance, and excludes only closing. Tidemark
- * encodes and checksums every record. Kafka validates a batch that was built once. Chronicle appends single records to
- * a sparse file, without checksums.
+ * <p>Unlike {@link AppendBenchmark}, this includes maintenance. It excludes opening, the first append and closing.
+ * Tidemark encodes and checksums every record. Kafka validates a batch that was built once. Chronicle appends single
+ * records to a sparse file, without checksums.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
-@Warmup(iterations = 5)
+@Warmup(iterations = 20)
 @Measurement(iterations = 10)
 @State(Scope.Thread)
 public class SustainedAppendBenchmark extends PeerBenchmark {
@@ -41,14 +44,29 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
 
     private BenchmarkDirectory directory;
     private RecordSource source;
+    private long bytes;
+
     private AutoCloseable opened = () -> {};
 
     public SustainedAppendBenchmark() {}
 
     @Setup(Level.Iteration)
-    public void prepare() throws IOException {
+    public void prepare(BenchmarkParams params, IterationParams iteration) throws IOException {
+        // The start of a log runs code that is otherwise rare, so many short logs warm the JVM sooner.
+        bytes = iteration.getType() == IterationType.WARMUP ? FilledLogs.BYTES / 4 : FilledLogs.BYTES;
         directory = new BenchmarkDirectory();
         source = new RecordSource(batchRecords, valueBytes);
+        if (params.getBenchmark().endsWith(".chronicle")) {
+            ChronicleLog queue = new ChronicleLog(directory.path(), valueBytes);
+            queue.append(1);
+            opened = queue;
+        } else if (params.getBenchmark().endsWith(".kafka")) {
+            opened = new KafkaLog(directory.path().resolve("kafka-0"), 1 << 30, true);
+        } else {
+            Log log = Log.open(directory.path());
+            log.append(new byte[valueBytes]);
+            opened = log;
+        }
     }
 
     @TearDown(Level.Iteration)
@@ -60,27 +78,28 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     /** Uses the default configuration. */
     @Benchmark
     public long tidemark() {
-        Log log = Log.open(directory.path());
-        opened = log;
-        source.fill(log);
+        Log log = (Log) opened;
+        source.fill(log, bytes);
         return log.logEndOffset();
     }
 
     @Benchmark
     public long kafka() throws IOException {
-        KafkaLog log = new KafkaLog(directory.path().resolve("kafka-0"), 1 << 30, true);
-        opened = log;
+        KafkaLog kafka = (KafkaLog) opened;
         MemoryRecords batch = KafkaLog.batch(batchRecords, valueBytes);
-        ByteBuffer bytes = batch.buffer();
-        while (log.log().logEndOffset() < FilledLogs.records(FilledLogs.BYTES, batchRecords, valueBytes)) {
-            bytes.putLong(0, 0);
-            log.log().appendAsLeader(batch, 0);
+        ByteBuffer encoded = batch.buffer();
+        while (kafka.log().logEndOffset() < FilledLogs.records(bytes, batchRecords, valueBytes)) {
+            encoded.putLong(0, 0);
+            kafka.log().appendAsLeader(batch, 0);
         }
-        return log.log().logEndOffset();
+        return kafka.log().logEndOffset();
     }
 
     @Benchmark
     public void chronicle() {
-        opened = FilledLogs.chronicle(directory.path(), FilledLogs.BYTES, batchRecords, valueBytes);
+        ChronicleLog queue = (ChronicleLog) opened;
+        for (long left = FilledLogs.records(bytes, batchRecords, valueBytes); left > 0; left--) {
+            queue.append(1);
+        }
     }
 }

@@ -1,24 +1,25 @@
 package io.tidemark.jmh.cluster;
 
 import io.tidemark.jmh.cluster.Load.Option;
-import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A system and its process layout. */
 public enum ClusterType {
-    /** Three broker JVMs and a client JVM. */
-    TIDEMARK_TCP(null, Option.FSYNC, Option.RETENTION, Option.TRANSACTION),
-    /** The same, with mutual TLS on every connection to a broker. */
+    /** Three broker JVMs with Kafka ports, and a JVM with the clients and ZooKeeper. */
+    TIDEMARK_TCP(null, Option.FSYNC, Option.RETENTION, Option.TRANSACTION, Option.KAFKA_CLIENT, Option.KAFKA_DEFAULTS),
+    /** The same, with an etcd process in place of ZooKeeper. */
+    TIDEMARK_ETCD(null),
+    /** Like the first, with mutual TLS on every connection to a broker. */
     TIDEMARK_TLS(null, Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
     TIDEMARK_ONE_JVM(null, Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
     /** The same, with threads that yield briefly before they park. */
     TIDEMARK_YIELDING(null),
-    /** Three broker JVMs and a JVM with Kafka's client. */
-    TIDEMARK_LISTENER(null, Option.TRANSACTION),
+    /** Like the first, with Kafka's clients for every load. */
+    TIDEMARK_LISTENER(null),
     /** Three broker JVMs and a client JVM. */
-    KAFKA("kafka", Option.RETENTION, Option.TRANSACTION),
+    KAFKA("kafka", Option.RETENTION, Option.KAFKA_CLIENT, Option.KAFKA_DEFAULTS),
     /** Three nodes in one JVM; tasks are applied at the leader. */
     JRAFT("jraft", Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
     /** Three nodes in one JVM; the client reaches the leader through shared memory. */
@@ -40,20 +41,18 @@ public enum ClusterType {
     }
 
     boolean supports(Load load) {
-        return load.option() == Option.NONE || options.contains(load.option());
+        return (load.option() == Option.NONE || options.contains(load.option()))
+                && (!load.needsTopic() || this == TIDEMARK_TCP || this == TIDEMARK_ETCD || this == KAFKA);
     }
 
-    RunningCluster start(Path directory) throws Exception {
-        Site site = new Site(directory);
+    RunningCluster start(Site site) throws Exception {
         return switch (this) {
-            case TIDEMARK_TCP -> new TidemarkCluster(site, 0);
-            case TIDEMARK_TLS -> TidemarkCluster.withTls(site);
-            case TIDEMARK_ONE_JVM -> new TidemarkCluster(site, 3);
-            case TIDEMARK_YIELDING -> TidemarkCluster.yielding(site);
-            case TIDEMARK_LISTENER -> new KafkaClients(site, ListenerCluster.start(site));
+            case TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_TLS, TIDEMARK_ONE_JVM, TIDEMARK_YIELDING ->
+                new TidemarkCluster(site, this);
+            case TIDEMARK_LISTENER -> new TidemarkCluster(site, this).kafkaClients();
             case KAFKA -> new KafkaClients(site, KafkaCluster.start(site));
-            case JRAFT -> new JraftCluster(directory);
-            case AERON -> new AeronNodes(directory);
+            case JRAFT -> new JraftCluster(site.directory());
+            case AERON -> new AeronNodes(site.directory());
         };
     }
 }

@@ -44,16 +44,19 @@ public final class ClusterWorker {
             });
             IoUtil.delete(directory.toFile(), true);
         }));
-        RunningCluster cluster = type.start(directory);
+        Site site = new Site(directory);
+        RunningCluster cluster = type.start(site);
+        Failovers failovers = new Failovers(site, cluster);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             String[] words = line.split(" ", 2);
             Load load = Load.parse(words[0]);
             if (!type.supports(load)) {
-                throw new IllegalArgumentException("unsupported option: cluster=" + type + ", load=" + load);
+                throw new IllegalArgumentException("unsupported load: cluster=" + type + ", load=" + load);
             }
-            Map<String, Double> metrics =
-                    LoadGenerator.sample(cluster, load, Duration.ofMillis(Long.parseLong(words[1])));
+            Map<String, Double> metrics = load.pace() == Load.Pace.FAILOVER
+                    ? failovers.sample(load)
+                    : LoadGenerator.sample(cluster, load, Duration.ofMillis(Long.parseLong(words[1])));
             System.out.println(metrics.entrySet().stream()
                     .map(Object::toString)
                     .sorted()

@@ -27,6 +27,8 @@ public final class Jvm {
                 "-Xmx1g",
                 "-XX:+UseG1GC",
                 "-XX:MaxGCPauseMillis=20",
+                // A compiler thread that ends would take its CPU time out of the compilers' share.
+                "-XX:-UseDynamicNumberOfCompilerThreads",
                 "--add-opens=java.base/java.util.zip=ALL-UNNAMED",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
                 "-Djava.io.tmpdir=" + directory,
@@ -41,8 +43,8 @@ public final class Jvm {
     }
 
     /** Starts a node, which must call {@link #haltWithParent}. */
-    static void startNode(Path directory, Class<?> main, String... arguments) throws IOException {
-        command(CLASS_PATH, HAS_FLAG, directory, main, List.of(arguments))
+    static Process startNode(Path directory, Class<?> main, String... arguments) throws IOException {
+        return command(CLASS_PATH, HAS_FLAG, directory, main, List.of(arguments))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

@@ -1,20 +1,33 @@
 package io.tidemark.jmh.cluster;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Kafka's admin client and producer, with the same settings for Kafka's brokers and for Tidemark's listener. */
+/**
+ * Kafka's admin client, producer and consumer, with the same settings for Kafka's brokers and for Tidemark's listener.
+ */
 final class KafkaClients implements RunningCluster {
     /** Timing every record would slow the producer. */
     private static final int RECORDS_PER_LATENCY = 256;
@@ -28,69 +41,51 @@ final class KafkaClients implements RunningCluster {
         this.site = site;
         this.bootstrap = bootstrap;
         admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap, "default.api.timeout.ms", 120_000));
-        Startup.await(
-                "all brokers",
-                () -> admin.describeCluster()
-                                .nodes()
-                                .toCompletionStage()
-                                .toCompletableFuture()
-                                .join()
-                                .size()
-                        == Startup.NODES);
+        Startup.await("all brokers", () -> join(admin.describeCluster().nodes()).size() == Startup.NODES);
     }
 
     @Override
     public Sender open(Load load, Runnable onCommit) throws Exception {
-        String topic = "bench-" + topics++;
+        String topic = "kafka-bench-" + topics++;
         Map<Integer, List<Integer>> assignment = new HashMap<>();
-        Site.assignment(load.partitions(), false).forEach(replicas -> assignment.put(assignment.size(), replicas));
+        Site.assignment(load, false).forEach(replicas -> assignment.put(assignment.size(), replicas));
         admin.createTopics(List.of(new NewTopic(topic, assignment).configs(load.topicSettings())))
                 .all()
                 .get();
-        boolean isBatched = load.pace() == Load.Pace.THROUGHPUT || load.pace() == Load.Pace.STEADY;
+
         Map<String, Object> config = new HashMap<>();
         config.put("bootstrap.servers", bootstrap);
         config.put("acks", "all");
-        config.put("batch.size", isBatched ? 256 << 10 : 16 << 10);
-        config.put("linger.ms", isBatched ? 10 : 0);
+        if (load.option() != Load.Option.KAFKA_DEFAULTS) {
+            config.put("batch.size", load.isBatched() ? 256 << 10 : 16 << 10);
+            config.put("linger.ms", load.isBatched() ? 10 : 0);
+        }
         config.put("retry.backoff.ms", 20);
         config.put("send.buffer.bytes", -1);
-        if (load.option() == Load.Option.TRANSACTION) {
-            config.put("transactional.id", topic);
-            config.put("retry.backoff.ms", 1);
-        }
+
         var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
-        return new TopicSender(producer, topic, load, onCommit);
+        return new KafkaSender(producer, topic, load, onCommit);
     }
 
-    private final class TopicSender implements Sender {
+    private final class KafkaSender implements TopicSender {
         private final KafkaProducer<byte[], byte[]> producer;
         private final String topic;
         private final byte[] value;
         private final Callback callback;
         private final AtomicLong committed = new AtomicLong();
         private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
-        private final int transactionPartitions;
+        private final List<TopicPartition> partitions;
         private long sent;
 
-        TopicSender(KafkaProducer<byte[], byte[]> producer, String topic, Load load, Runnable onCommit)
+        KafkaSender(KafkaProducer<byte[], byte[]> producer, String topic, Load load, Runnable onCommit)
                 throws Exception {
             this.producer = producer;
             this.topic = topic;
             value = load.newValue();
-            transactionPartitions = load.option() == Load.Option.TRANSACTION ? load.partitions() : 0;
-            if (transactionPartitions > 0) {
-                producer.initTransactions();
-                producer.beginTransaction();
-            }
-            for (var first : IntStream.range(0, load.partitions())
-                    .mapToObj(partition -> producer.send(new ProducerRecord<>(topic, partition, null, value)))
-                    .toList()) {
-                first.get();
-            }
-            if (transactionPartitions > 0) {
-                producer.commitTransaction();
-            }
+            partitions = IntStream.range(0, load.partitions())
+                    .mapToObj(partition -> new TopicPartition(topic, partition))
+                    .toList();
+            sendToEachPartition();
             callback = (metadata, failure) -> {
                 if (failure == null) {
                     committed.lazySet(committed.get() + 1);
@@ -120,16 +115,47 @@ final class KafkaClients implements RunningCluster {
 
         @Override
         public void sendAndWait() throws Exception {
-            if (transactionPartitions == 0) {
-                producer.send(new ProducerRecord<>(topic, value), callback).get();
-                return;
+            producer.send(new ProducerRecord<>(topic, value), callback).get();
+        }
+
+        @Override
+        public void sendToEachPartition() throws Exception {
+            for (var reply : partitions.stream()
+                    .map(each -> producer.send(new ProducerRecord<>(topic, each.partition(), null, value)))
+                    .toList()) {
+                reply.get();
             }
-            producer.beginTransaction();
-            for (int partition = 0; partition < transactionPartitions; partition++) {
-                var unused = producer.send(new ProducerRecord<>(topic, partition, null, value));
-            }
-            producer.commitTransaction();
-            committed.incrementAndGet();
+        }
+
+        @Override
+        public Reader openReader() {
+            return new KafkaReader(bootstrap, partitions);
+        }
+
+        @Override
+        public void addReplica() throws Exception {
+            var all = new NewPartitionReassignment(
+                    IntStream.range(0, Startup.NODES).boxed().toList());
+            admin.alterPartitionReassignments(Map.of(partitions.get(0), Optional.of(all)))
+                    .all()
+                    .get();
+        }
+
+        @Override
+        public boolean hasFullIsr() {
+            return describe().allMatch(partition -> partition.isr().size() == Startup.NODES);
+        }
+
+        @Override
+        public boolean electPreferred() {
+            join(admin.electLeaders(ElectionType.PREFERRED, Set.copyOf(partitions))
+                    .partitions());
+            return describe().allMatch(partition -> partition.replicas().get(0).equals(partition.leader()));
+        }
+
+        private Stream<TopicPartitionInfo> describe() {
+            return join(admin.describeTopics(List.of(topic)).allTopicNames()).values().stream()
+                    .flatMap(description -> description.partitions().stream());
         }
 
         @Override
@@ -143,6 +169,38 @@ final class KafkaClients implements RunningCluster {
             admin.deleteTopics(List.of(topic)).all().get();
             site.awaitDeleted(topic);
             return committed.get();
+        }
+    }
+
+    private static <T> T join(KafkaFuture<T> future) {
+        return future.toCompletionStage().toCompletableFuture().join();
+    }
+
+    private static final class KafkaReader implements Reader {
+        private final KafkaConsumer<byte[], byte[]> consumer;
+
+        KafkaReader(String bootstrap, List<TopicPartition> partitions) {
+            // After a rewind, the consumer first waits for the reply to its fetch at the end.
+            Map<String, Object> config =
+                    Map.of("bootstrap.servers", bootstrap, "receive.buffer.bytes", -1, "fetch.max.wait.ms", 5);
+            consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+            consumer.assign(partitions);
+            partitions.forEach(consumer::position);
+        }
+
+        @Override
+        public int poll() {
+            return consumer.poll(Duration.ofSeconds(1)).count();
+        }
+
+        @Override
+        public void rewind() {
+            consumer.assignment().forEach(partition -> consumer.seek(partition, 0));
+        }
+
+        @Override
+        public void close() {
+            consumer.close();
         }
     }
 }

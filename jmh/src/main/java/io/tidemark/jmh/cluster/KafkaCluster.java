@@ -21,7 +21,7 @@ final class KafkaCluster {
             try (Writer writer = Files.newBufferedWriter(file)) {
                 brokerProperties(site, id).store(writer, null);
             }
-            Jvm.startNode(directory, KafkaCluster.class, file.toString(), clusterId);
+            site.start(id, KafkaCluster.class, file.toString(), clusterId);
         }
         return Startup.HOST + ":" + site.port(0);
     }
@@ -29,7 +29,7 @@ final class KafkaCluster {
     /** Formats and runs one broker. Reflection keeps the server and Scala out of the build. */
     public static void main(String[] arguments) throws ReflectiveOperationException {
         Jvm.haltWithParent();
-        String[] format = {"format", "--config", arguments[0], "--cluster-id", arguments[1]};
+        String[] format = {"format", "--config", arguments[0], "--cluster-id", arguments[1], "--ignore-formatted"};
         Class.forName("kafka.tools.StorageTool")
                 .getMethod("execute", String[].class, PrintStream.class)
                 .invoke(null, format, System.out);
@@ -62,8 +62,7 @@ final class KafkaCluster {
         properties.setProperty("log.initial.task.delay.ms", "100");
         properties.setProperty("log.segment.delete.delay.ms", "100");
         properties.setProperty("log.retention.check.interval.ms", "500");
-        // The default of 20 ms, while the previous transaction ends, would dominate a small one.
-        properties.setProperty("add.partitions.to.txn.retry.backoff.ms", "1");
+
         return properties;
     }
 }

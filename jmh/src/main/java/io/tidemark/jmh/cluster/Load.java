@@ -15,7 +15,15 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         /** 2,000 records per second, on a schedule that does not depend on acknowledgements. */
         FIXED_RATE,
         /** 50 MB/s, on such a schedule. */
-        STEADY
+        STEADY,
+        /** When a consumer has received the previous one. */
+        END_TO_END,
+        /** All at first. A consumer then reads them again and again. */
+        CONSUME,
+        /** All at first, to two replicas. A third replica then copies them. */
+        CATCH_UP,
+        /** One to each partition, after a broker has been killed. */
+        FAILOVER
     }
 
     /** A change to the records or the configuration. A probe sends 100 B at a fixed rate to another topic. */
@@ -25,11 +33,15 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         FSYNC,
         /** Aeron: idle threads yield and never park. */
         YIELD,
-        /** Each partition keeps 512 MiB in segments of 128 MiB. With a probe. */
+        /** Each partition keeps 256 MiB in segments of 128 MiB. With a probe. */
         RETENTION,
         /** Tidemark: the producer has a client of its own, so that it does not queue behind another load. */
         OWN_CLIENT,
-        /** Tidemark and Kafka, one in flight: a transaction with one record for each partition. */
+        /** Kafka's clients, also on Tidemark. */
+        KAFKA_CLIENT,
+        /** The same, with the default batch size and linger of Kafka's producer. */
+        KAFKA_DEFAULTS,
+        /** Tidemark, one in flight: a transaction with one record for each partition. */
         TRANSACTION,
         /** Each record increments a replicated counter and gets its value. Replicas fsync before they acknowledge. */
         COUNTER,
@@ -59,9 +71,21 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
                 Option.valueOf(parts[3]));
     }
 
-    /** Returns whether the load shows its effect only after the page cache has filled. */
-    public boolean isSustained() {
-        return pace == Pace.STEADY || option == Option.RETENTION;
+    int replicas() {
+        return pace == Pace.CATCH_UP ? Startup.NODES - 1 : Startup.NODES;
+    }
+
+    boolean usesKafkaClients() {
+        return option == Option.KAFKA_CLIENT || option == Option.KAFKA_DEFAULTS;
+    }
+
+    /** Returns whether the load needs a {@link RunningCluster.TopicSender}. */
+    boolean needsTopic() {
+        return pace.compareTo(Pace.END_TO_END) >= 0;
+    }
+
+    boolean isBatched() {
+        return pace == Pace.THROUGHPUT || pace == Pace.STEADY || pace == Pace.CONSUME || pace == Pace.CATCH_UP;
     }
 
     boolean isScheduled() {
@@ -78,7 +102,7 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
 
     Map<String, String> topicSettings() {
         return option == Option.RETENTION
-                ? Map.of("retention.bytes", Integer.toString(512 << 20), "segment.bytes", Integer.toString(128 << 20))
+                ? Map.of("retention.bytes", Integer.toString(256 << 20), "segment.bytes", Integer.toString(128 << 20))
                 : Map.of();
     }
 

@@ -1,11 +1,13 @@
 package io.tidemark.jmh.cluster;
 
 import io.tidemark.jmh.cluster.Load.Option;
-import io.tidemark.jmh.cluster.Load.Pace;
+import io.tidemark.jmh.cluster.RunningCluster.Reader;
 import io.tidemark.jmh.cluster.RunningCluster.Sender;
+import io.tidemark.jmh.cluster.RunningCluster.TopicSender;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,10 +15,12 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Takes one sample. Its metrics are {@code rate} in records per second, {@code p50} and {@code p99} in µs, or all
- * three. A load with a probe adds {@code probe-p50} and {@code probe-p99}.
+ * three, and the {@link CompilerShare}. A load with a probe adds {@code probe-p50} and {@code probe-p99}.
  */
 final class LoadGenerator {
     private static final int RECORDS_PER_CLOCK_READ = 256;
+    private static final long CONSUMED_BYTES = 128 << 20;
+    private static final long CAUGHT_UP_BYTES = 512 << 20;
 
     private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
     private final AtomicLong scheduledCommits = new AtomicLong();
@@ -25,6 +29,10 @@ final class LoadGenerator {
     private final Sender sender;
     private volatile long startNs;
     private long sent;
+
+    private interface RoundTrip {
+        void run() throws Exception;
+    }
 
     private LoadGenerator(RunningCluster cluster, Load load, Duration duration) throws Exception {
         this.load = load;
@@ -50,8 +58,78 @@ final class LoadGenerator {
     }
 
     private Map<String, Double> send() throws Exception {
+        return switch (load.pace()) {
+            case THROUGHPUT -> measure(this::throughput);
+            case ONE_IN_FLIGHT -> measure(() -> oneInFlight(sender::sendAndWait));
+            case FIXED_RATE, STEADY -> measure(this::scheduled);
+            case END_TO_END -> endToEnd((TopicSender) sender);
+            case CONSUME -> consume((TopicSender) sender);
+            case CATCH_UP -> catchUp((TopicSender) sender);
+            case FAILOVER -> throw new IllegalArgumentException("a failover has no duration: load=" + load);
+        };
+    }
+
+    private Map<String, Double> measure(Callable<Map<String, Double>> work) throws Exception {
+        CompilerShare compilers = new CompilerShare();
         startNs = System.nanoTime();
-        return load.isScheduled() ? scheduled() : load.pace() == Pace.THROUGHPUT ? throughput() : oneInFlight();
+        Map<String, Double> metrics = new HashMap<>(work.call());
+        metrics.put(CompilerShare.METRIC, compilers.percent());
+        return metrics;
+    }
+
+    private Map<String, Double> endToEnd(TopicSender topic) throws Exception {
+        try (Reader reader = topic.openReader()) {
+            Map<String, Double> metrics = measure(() -> oneInFlight(() -> {
+                sender.send();
+                receive(reader, 1);
+            }));
+            sender.flush();
+            return metrics;
+        }
+    }
+
+    private Map<String, Double> consume(TopicSender topic) throws Exception {
+        try (Reader reader = topic.openReader()) {
+            fill(CONSUMED_BYTES);
+            receive(reader, sent);
+            // Opening the sender has sent a record to each partition.
+            long stored = sent + load.partitions();
+            return measure(() -> {
+                long received = 0;
+                do {
+                    reader.rewind();
+                    receive(reader, stored);
+                    received += stored;
+                } while (System.nanoTime() - startNs < durationNs);
+                return rate(received);
+            });
+        }
+    }
+
+    private static void receive(Reader reader, long records) {
+        long left = records;
+        while (left > 0) {
+            left -= reader.poll();
+        }
+        if (left < 0) {
+            throw new IllegalStateException("wrong record count: sent=" + records + ", received=" + (records - left));
+        }
+    }
+
+    private Map<String, Double> catchUp(TopicSender topic) throws Exception {
+        fill(CAUGHT_UP_BYTES);
+        return measure(() -> {
+            topic.addReplica();
+            Startup.await("a full ISR", topic::hasFullIsr);
+            return rate(sent);
+        });
+    }
+
+    private void fill(long bytes) throws Exception {
+        while (sent * load.valueBytes() < bytes) {
+            sendBurst();
+        }
+        sender.flush();
     }
 
     private void finish() throws Exception {
@@ -78,10 +156,10 @@ final class LoadGenerator {
         sent += RECORDS_PER_CLOCK_READ;
     }
 
-    private Map<String, Double> oneInFlight() throws Exception {
+    private Map<String, Double> oneInFlight(RoundTrip trip) throws Exception {
         do {
             long sentNs = System.nanoTime();
-            sender.sendAndWait();
+            trip.run();
             latencies.recordValue(System.nanoTime() - sentNs);
             sent++;
         } while (System.nanoTime() - startNs < durationNs);

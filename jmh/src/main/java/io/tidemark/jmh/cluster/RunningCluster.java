@@ -32,4 +32,33 @@ interface RunningCluster {
         /** Frees the sample's resources, and returns how many of its records committed. */
         long finish() throws Exception;
     }
+
+    /** A sender of Tidemark or Kafka, whose topics have consumers and movable replicas. */
+    interface TopicSender extends Sender {
+        /** Opens a consumer of all partitions, at their ends. */
+        Reader openReader();
+
+        /** Sends a record to each partition, and waits for all of them. */
+        void sendToEachPartition() throws Exception;
+
+        /** Assigns partition 0 to all brokers. */
+        void addReplica() throws Exception;
+
+        /** Whether all brokers are in the ISR of each partition. */
+        boolean hasFullIsr();
+
+        /** Asks for the preferred leaders, and returns whether they lead already. */
+        boolean electPreferred();
+    }
+
+    /** A consumer that copies each value. */
+    interface Reader extends AutoCloseable {
+        /** Returns the number of records received. */
+        int poll();
+
+        void rewind();
+
+        @Override
+        void close();
+    }
 }

@@ -1,19 +1,27 @@
 package io.tidemark.jmh.cluster;
 
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** The ports, directories and replica placement of three brokers, the same for Tidemark and Kafka. */
+/** The processes, ports, directories and replica placement of three brokers, the same for Tidemark and Kafka. */
 final class Site {
     private final Path directory;
-    /** One for each broker, and one for Kafka's controller. */
+    /** One for each broker, one for Kafka's controller, and a Kafka port for each of Tidemark's brokers. */
     private final int[] ports;
+
+    private final Map<Integer, Node> nodes = new HashMap<>();
+
+    private record Node(Process process, Class<?> main, List<String> arguments) {}
 
     Site(Path directory) {
         this.directory = directory;
-        ports = LoopbackPorts.take(Startup.NODES + 1);
+        ports = LoopbackPorts.take(2 * Startup.NODES + 1);
     }
 
     Path directory() {
@@ -28,11 +36,29 @@ final class Site {
         return ports[id];
     }
 
+    int kafkaPort(int id) {
+        return ports[Startup.NODES + 1 + id];
+    }
+
+    void start(int id, Class<?> main, String... arguments) throws IOException {
+        nodes.put(id, new Node(Jvm.startNode(directory, main, arguments), main, List.of(arguments)));
+    }
+
+    /** Sends SIGKILL to a broker, and waits until its process has ended. */
+    void kill(int id) throws InterruptedException {
+        Objects.requireNonNull(nodes.get(id)).process().destroyForcibly().waitFor();
+    }
+
+    void restart(int id) throws IOException {
+        Node node = Objects.requireNonNull(nodes.get(id));
+        start(id, node.main(), node.arguments().toArray(String[]::new));
+    }
+
     /** Returns the replicas of each partition. Broker 0 leads partition 0, so a probe shares it with every load. */
-    static List<List<Integer>> assignment(int partitions, boolean hasOneLeader) {
-        return IntStream.range(0, partitions)
+    static List<List<Integer>> assignment(Load load, boolean hasOneLeader) {
+        return IntStream.range(0, load.partitions())
                 .map(partition -> hasOneLeader ? 0 : partition)
-                .mapToObj(first -> IntStream.range(first, first + Startup.NODES)
+                .mapToObj(first -> IntStream.range(first, first + load.replicas())
                         .mapToObj(id -> id % Startup.NODES)
                         .toList())
                 .toList();

@@ -6,6 +6,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.SendCallback;
@@ -28,37 +29,51 @@ import java.util.stream.Stream;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
 
-/** Brokers and a producer with default settings. ZooKeeper runs in this JVM. */
+/** Brokers and clients with default settings. */
 final class TidemarkCluster implements RunningCluster {
     private static final Duration IDLE_YIELD = Duration.ofNanos(200_000);
 
     private final Site site;
-    private final List<Broker> local;
+    private final List<Broker> local = new ArrayList<>();
     private final Client client;
     private final Supplier<Client> connector;
     private final boolean isEmbedded;
     private int topics;
 
-    /** Runs the first {@code localBrokers} in this JVM. If there is one, it hosts the client and leads everything. */
-    TidemarkCluster(Site site, int localBrokers) throws IOException {
-        this(site, localBrokers, Duration.ZERO);
-    }
+    private @Nullable KafkaClients kafkaClients;
 
-    private TidemarkCluster(Site site, int localBrokers, Duration idleYield) throws IOException {
+    /** If the brokers run in this JVM, the first hosts the client and leads everything. */
+    TidemarkCluster(Site site, ClusterType type) throws IOException {
         this.site = site;
         Path directory = site.directory();
-        String coordination = "zk://" + Startup.HOST + ":"
-                + LoopbackZooKeeper.start(directory).getClientPort() + "/bench";
-        for (int id = localBrokers; id < Startup.NODES; id++) {
-            Jvm.startNode(directory, TidemarkCluster.class, arguments(site, coordination, id));
+        isEmbedded = type == ClusterType.TIDEMARK_ONE_JVM || type == ClusterType.TIDEMARK_YIELDING;
+        if (type == ClusterType.TIDEMARK_TLS) {
+            DevelopmentCa.create(directory.resolve("tls")).issue("node");
         }
-        local = IntStream.range(0, localBrokers)
-                .mapToObj(id -> start(arguments(site, coordination, id), idleYield))
-                .toList();
+        String coordination = type == ClusterType.TIDEMARK_ETCD
+                ? LoopbackEtcd.start(directory).uri()
+                : "zk://" + Startup.HOST + ":"
+                        + LoopbackZooKeeper.start(directory).getClientPort() + "/bench";
+        boolean hasKafkaPorts = !isEmbedded && type != ClusterType.TIDEMARK_TLS;
+        for (int id = 0; id < Startup.NODES; id++) {
+            String[] arguments = Stream.of(
+                            site.dataDirectory(id),
+                            coordination,
+                            id,
+                            site.port(id),
+                            hasKafkaPorts ? site.kafkaPort(id) : -1)
+                    .map(Object::toString)
+                    .toArray(String[]::new);
+            if (isEmbedded) {
+                local.add(start(arguments, type == ClusterType.TIDEMARK_YIELDING ? IDLE_YIELD : Duration.ZERO));
+            } else {
+                site.start(id, TidemarkCluster.class, arguments);
+            }
+        }
         Startup.await(
                 "the brokers to start",
                 () -> IntStream.range(0, Startup.NODES).allMatch(id -> Files.exists(startedFile(directory, id))));
-        isEmbedded = localBrokers > 0;
+
         connector = () -> Client.connect(
                 coordination,
                 ClientConfig.builder().security(security(directory)).build());
@@ -69,16 +84,7 @@ final class TidemarkCluster implements RunningCluster {
         });
     }
 
-    static TidemarkCluster yielding(Site site) throws IOException {
-        return new TidemarkCluster(site, Startup.NODES, IDLE_YIELD);
-    }
-
-    static TidemarkCluster withTls(Site site) throws IOException {
-        DevelopmentCa.create(site.directory().resolve("tls")).issue("node");
-        return new TidemarkCluster(site, 0);
-    }
-
-    /** Every process uses TLS if {@link #withTls} has written certificates. */
+    /** Every process uses TLS if there are certificates. */
     private static SecurityConfig security(Path directory) {
         Path tls = directory.resolve("tls");
         return Files.exists(tls)
@@ -96,12 +102,6 @@ final class TidemarkCluster implements RunningCluster {
         start(arguments, Duration.ZERO);
     }
 
-    private static String[] arguments(Site site, String coordination, int id) {
-        return Stream.of(site.dataDirectory(id), coordination, id, site.port(id))
-                .map(Object::toString)
-                .toArray(String[]::new);
-    }
-
     private static Broker start(String[] arguments, Duration idleYield) {
         Path data = Path.of(arguments[0]);
         Path directory = Objects.requireNonNull(data.getParent());
@@ -113,9 +113,13 @@ final class TidemarkCluster implements RunningCluster {
                 .port(Integer.parseInt(arguments[3]))
                 .idleYield(idleYield)
                 .security(security(directory));
+        int kafkaPort = Integer.parseInt(arguments[4]);
+        if (kafkaPort >= 0) {
+            config.kafkaPort(kafkaPort).autoCreateTopics(false);
+        }
         Broker broker = Broker.start(config.build());
         try {
-            Files.createFile(startedFile(directory, id));
+            Files.writeString(startedFile(directory, id), "");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -126,28 +130,38 @@ final class TidemarkCluster implements RunningCluster {
         return directory.resolve("started-" + id);
     }
 
+    KafkaClients kafkaClients() {
+        if (kafkaClients == null) {
+            kafkaClients = new KafkaClients(site, Startup.HOST + ":" + site.kafkaPort(0));
+        }
+        return kafkaClients;
+    }
+
     @Override
-    public Sender open(Load load, Runnable onCommit) {
+    public Sender open(Load load, Runnable onCommit) throws Exception {
+        if (load.usesKafkaClients()) {
+            return kafkaClients().open(load, onCommit);
+        }
         String topic = "bench-" + topics++;
         if (load.option().isCounter()) {
             return new ReplicatedCounter(topic, local, client.admin(), load);
         }
         boolean isFsynced = load.option() == Load.Option.FSYNC;
         NewTopic.Builder created = NewTopic.builder(topic)
-                .assignment(Site.assignment(load.partitions(), isEmbedded))
+                .assignment(Site.assignment(load, isEmbedded))
                 .durability(isFsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED);
         load.topicSettings().forEach(created::setting);
         client.admin().createTopic(created.build());
-        Startup.await("a full ISR", () -> hasFullIsr(topic));
-        return new TopicSender(topic, load, onCommit);
+        Startup.await("a full ISR", () -> hasIsrOf(topic, load.replicas()));
+        return new NativeSender(topic, load, onCommit);
     }
 
-    private boolean hasFullIsr(String topic) {
+    private boolean hasIsrOf(String topic, int replicas) {
         return client.admin().describeTopic(topic).partitions().stream()
-                .allMatch(partition -> partition.isr().size() == Startup.NODES);
+                .allMatch(partition -> partition.isr().size() == replicas);
     }
 
-    private final class TopicSender implements Sender {
+    private final class NativeSender implements TopicSender {
         private final @Nullable Client ownClient;
         private final Producer producer;
         private final List<TopicPartition> partitions = new ArrayList<>();
@@ -157,7 +171,7 @@ final class TidemarkCluster implements RunningCluster {
         private final boolean hasTransactions;
         private final SendCallback callback;
 
-        TopicSender(String topic, Load load, Runnable onCommit) {
+        NativeSender(String topic, Load load, Runnable onCommit) {
             this.topic = topic;
             ownClient = load.option() == Load.Option.OWN_CLIENT ? connector.get() : null;
             hasTransactions = load.option() == Load.Option.TRANSACTION;
@@ -172,13 +186,46 @@ final class TidemarkCluster implements RunningCluster {
             needsCallback = load.isScheduled();
             callback = (position, failure) -> onCommit.run();
             IntStream.range(0, load.partitions()).forEach(i -> partitions.add(new TopicPartition(topic, i)));
+            sendToEachPartition();
+            if (hasTransactions) {
+                producer.commitTransaction();
+            }
+        }
+
+        @Override
+        public void sendToEachPartition() {
             partitions.stream()
                     .map(partition -> producer.send(topic, partition.partition(), null, value))
                     .toList()
                     .forEach(CompletableFuture::join);
-            if (hasTransactions) {
-                producer.commitTransaction();
-            }
+        }
+
+        @Override
+        public Reader openReader() {
+            Client own = connector.get();
+            Consumer consumer = own.consumer();
+            consumer.assign(partitions);
+            consumer.endOffsets(partitions).forEach(consumer::seek);
+            return new NativeReader(own, consumer);
+        }
+
+        @Override
+        public void addReplica() {
+            client.admin()
+                    .reassign(List.of(new PartitionMove(
+                            topic, 0, IntStream.range(0, Startup.NODES).boxed().toList())));
+        }
+
+        @Override
+        public boolean hasFullIsr() {
+            return hasIsrOf(topic, Startup.NODES);
+        }
+
+        @Override
+        public boolean electPreferred() {
+            client.admin().electPreferred(List.of(topic));
+            return client.admin().describeTopic(topic).partitions().stream()
+                    .allMatch(partition -> partition.assignment().get(0) == partition.leader());
         }
 
         @Override
@@ -211,7 +258,7 @@ final class TidemarkCluster implements RunningCluster {
         public long finish() {
             producer.close();
             CloseHelper.close(ownClient);
-            if (!hasFullIsr(topic)) {
+            if (!hasFullIsr()) {
                 throw new IllegalStateException("a replica left the ISR: topic=" + topic);
             }
             long records;
@@ -224,6 +271,23 @@ final class TidemarkCluster implements RunningCluster {
             client.admin().deleteTopic(topic);
             site.awaitDeleted(topic);
             return hasTransactions ? records / partitions.size() : records;
+        }
+    }
+
+    private record NativeReader(Client client, Consumer consumer) implements Reader {
+        @Override
+        public int poll() {
+            return consumer.poll(Duration.ofSeconds(1)).size();
+        }
+
+        @Override
+        public void rewind() {
+            consumer.assignment().forEach(partition -> consumer.seek(partition, 0));
+        }
+
+        @Override
+        public void close() {
+            client.close();
         }
     }
 }

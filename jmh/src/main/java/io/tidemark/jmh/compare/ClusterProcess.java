@@ -26,20 +26,21 @@ final class ClusterProcess implements AutoCloseable {
     private final Process process;
     private final Path log;
 
-    ClusterProcess(ClusterType type, Path target) throws IOException {
-        this(type, target, ClusterWorker.class, Path.of(System.getProperty("java.io.tmpdir")));
+    ClusterProcess(Build build, ClusterType type, Path target) throws IOException {
+        this(build, type, target, ClusterWorker.class, Path.of(System.getProperty("java.io.tmpdir")));
     }
 
     /** Reads the peer's class path from {@code target/peers}, and logs to {@code target/compare}. */
-    ClusterProcess(ClusterType type, Path target, Class<?> main, Path directory) throws IOException {
-        String classPath = Jvm.CLASS_PATH;
+    ClusterProcess(Build build, ClusterType type, Path target, Class<?> main, Path directory) throws IOException {
+        String classPath = build.classPath();
         if (type.peer() != null) {
             classPath = Files.readString(target.resolve("peers/" + type.peer() + ".classpath"))
                             .strip()
                     + File.pathSeparator
                     + classPath;
         }
-        log = target.resolve("compare/" + type.name().toLowerCase(Locale.ROOT) + "-" + main.getSimpleName() + ".log");
+        log = target.resolve("compare/" + type.name().toLowerCase(Locale.ROOT) + "-" + main.getSimpleName()
+                + build.suffix() + ".log");
         // Aeron does not start without the flag.
         process = Jvm.command(
                         classPath, Jvm.HAS_FLAG || type == ClusterType.AERON, directory, main, List.of(type.name()))

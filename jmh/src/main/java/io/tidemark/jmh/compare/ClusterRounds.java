@@ -15,17 +15,32 @@ import java.util.stream.Stream;
 import org.agrona.CloseHelper;
 
 /**
- * Samples the clusters of a section in turns. Each cluster is started and warmed once, and runs until its last section.
- * One that fails leaves the rotation for the rest of the section.
+ * Measures one load after another: it warms each cluster with the load, and then samples them in turns. A cluster runs
+ * from its first load to its last, except that failovers get new clusters. One that fails is started again for the
+ * next load.
  */
 final class ClusterRounds implements AutoCloseable {
     /** Lets a cluster finish deleting its topic before the next one is measured. */
     private static final Duration PAUSE = Duration.ofMillis(250);
 
-    private static final Duration SAMPLE_TIME = Duration.ofSeconds(3);
-    private static final Duration SUSTAINED_TIME = Duration.ofSeconds(30);
+    /** Large batches alone make too few requests for the JIT to compile the request path. */
+    private static final Load REQUESTS = new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.NONE);
 
-    private final Map<ClusterType, ClusterProcess> processes = new LinkedHashMap<>();
+    /** After this time a load is measured anyway, and the page marks its figure. */
+    private static final Duration WARMUP_MAX = Duration.ofMinutes(2);
+
+    private record Cluster(Build build, ClusterType type) {
+        static Cluster of(Source.Cluster source) {
+            return new Cluster(source.build(), source.type());
+        }
+
+        @Override
+        public String toString() {
+            return type + build.suffix();
+        }
+    }
+
+    private final Map<Cluster, ClusterProcess> processes = new LinkedHashMap<>();
     private final Effort effort;
     private final Path target;
 
@@ -36,90 +51,93 @@ final class ClusterRounds implements AutoCloseable {
 
     /** Measures the sources of one section. {@code later} are those of the following sections. */
     void run(List<Source.Cluster> sources, List<Source.Cluster> later, Samples samples) throws InterruptedException {
-        for (ClusterType type :
-                sources.stream().map(Source.Cluster::type).distinct().toList()) {
-            try {
-                if (!processes.containsKey(type)) {
-                    start(type, Stream.concat(sources.stream(), later.stream()).toList());
+        List<Source.Cluster> left = new ArrayList<>(sources);
+        while (!left.isEmpty()) {
+            Load load = withoutYield(left.get(0).load());
+            List<Source.Cluster> turns = left.stream()
+                    .filter(source -> withoutYield(source.load()).equals(load))
+                    .toList();
+            left.removeAll(turns);
+            measure(new ArrayList<>(turns), samples);
+            List<Cluster> needed = Stream.concat(left.stream(), later.stream())
+                    .filter(source -> !isFailover(source.load()))
+                    .map(Cluster::of)
+                    .toList();
+            for (Cluster cluster : List.copyOf(processes.keySet())) {
+                if (!needed.contains(cluster) || isFailover(load)) {
+                    CloseHelper.close(processes.remove(cluster));
                 }
-            } catch (IOException e) {
-                fail(type, e, sources, samples);
             }
         }
-        List<Source.Cluster> turns = new ArrayList<>(sources);
-        for (int round = 0; round < effort.rounds; round++) {
+    }
+
+    private static Load withoutYield(Load load) {
+        return load.option() == Load.Option.YIELD
+                ? new Load(load.pace(), load.valueBytes(), load.partitions(), Load.Option.NONE)
+                : load;
+    }
+
+    private static boolean isFailover(Load load) {
+        return load.pace() == Load.Pace.FAILOVER;
+    }
+
+    /** The round before the first is the warm-up. */
+    private void measure(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
+        for (int round = -1; round < effort.rounds; round++) {
             for (Source.Cluster source : turns) {
+                Cluster cluster = Cluster.of(source);
                 try {
-                    sample(source, samples);
+                    if (round < 0) {
+                        warm(cluster, source.load());
+                    } else {
+                        Thread.sleep(PAUSE.toMillis());
+                        samples.add(source, sample(cluster, source.load(), "sample"));
+                    }
                 } catch (IOException e) {
-                    fail(source.type(), e, sources, samples);
+                    System.err.println("compare: " + cluster + " failed: " + e);
+                    samples.fail(source, e.toString());
+                    CloseHelper.close(processes.remove(cluster));
                 }
             }
+            turns.removeIf(samples::hasFailed);
             Collections.reverse(turns);
         }
-        for (ClusterType type : List.copyOf(processes.keySet())) {
-            if (sourcesOf(type, later).findAny().isEmpty()) {
-                CloseHelper.close(processes.remove(type));
-            }
-        }
     }
 
-    private void start(ClusterType type, List<Source.Cluster> sources) throws IOException {
-        List<Load> loads = new ArrayList<>(
-                sourcesOf(type, sources).map(Source.Cluster::load).distinct().toList());
-        // Large batches alone make too few requests for the JIT to compile the request path.
-        Load requests = new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.NONE);
-        loads.remove(requests);
-        loads.add(0, requests);
-        Duration warmup = warmup(type);
-        System.err.println("compare: starting " + type + " and warming it for " + warmup.toSeconds() + " s");
-        // At least two passes, since a new kind of load discards compiled code. Short samples bound disk use.
-        long count = Math.max(2, warmup.toSeconds() / (4L * loads.size())) * loads.size();
-        ClusterProcess process = new ClusterProcess(type, target);
-        processes.put(type, process);
-        for (int i = 0; i < count; i++) {
-            Load load = loads.get(i % loads.size());
-            System.err.println("compare:   " + load + " " + rounded(process.sample(load, warmup.dividedBy(count))));
+    /** A failover has no share of the compilers, so its warm-up is one sample. It is rare in production too. */
+    private void warm(Cluster cluster, Load load) throws IOException {
+        if (!processes.containsKey(cluster) && !isFailover(load) && !load.equals(REQUESTS)) {
+            warm(cluster, REQUESTS);
         }
+        long startNs = System.nanoTime();
+        boolean isWarm;
+        do {
+            isWarm = Samples.isWarm(sample(cluster, load, "warm-up"));
+        } while (!isWarm && System.nanoTime() - startNs < WARMUP_MAX.toNanos());
     }
 
-    private static String rounded(Map<String, Double> metrics) {
-        return metrics.entrySet().stream()
+    private Map<String, Double> sample(Cluster cluster, Load load, String purpose) throws IOException {
+        ClusterProcess process = processes.get(cluster);
+        if (process == null) {
+            process = new ClusterProcess(cluster.build(), cluster.type(), target);
+            processes.put(cluster, process);
+        }
+        Map<String, Double> metrics = process.sample(load, duration(load));
+        System.err.println(metrics.entrySet().stream()
                 .map(metric -> metric.getKey() + "=" + Result.number(metric.getValue()))
                 .sorted()
-                .collect(Collectors.joining(" "));
+                .collect(Collectors.joining(" ", "compare:   " + purpose + " " + cluster + " " + load + " ", "")));
+        return metrics;
     }
 
-    private static Duration warmup(ClusterType type) {
-        return Duration.ofSeconds(
-                switch (type) {
-                    case KAFKA -> 72;
-                    case TIDEMARK_TCP, TIDEMARK_LISTENER, TIDEMARK_ONE_JVM, JRAFT -> 40;
-                    case TIDEMARK_TLS, TIDEMARK_YIELDING -> 24;
-                    case AERON -> 12;
+    private static Duration duration(Load load) {
+        return Duration.ofMillis(
+                switch (load.pace()) {
+                    case THROUGHPUT -> load.option() == Load.Option.RETENTION ? 8_000 : 2_000;
+                    case STEADY, FIXED_RATE -> 5_000;
+                    case ONE_IN_FLIGHT, END_TO_END, CONSUME -> 1_500;
+                    case CATCH_UP, FAILOVER -> 0;
                 });
-    }
-
-    private void sample(Source.Cluster source, Samples samples) throws IOException, InterruptedException {
-        ClusterProcess process = processes.get(source.type());
-        if (process == null) {
-            return;
-        }
-        Thread.sleep(PAUSE.toMillis());
-        Load load = source.load();
-        Map<String, Double> metrics = process.sample(load, load.isSustained() ? SUSTAINED_TIME : SAMPLE_TIME);
-        System.err.println("compare:   " + source.type() + " " + load + " " + rounded(metrics));
-        samples.add(source, metrics);
-    }
-
-    private void fail(ClusterType type, IOException cause, List<Source.Cluster> sources, Samples samples) {
-        System.err.println("compare: " + type + " failed: " + cause);
-        sourcesOf(type, sources).forEach(source -> samples.fail(source, cause.toString()));
-        CloseHelper.close(processes.remove(type));
-    }
-
-    private static Stream<Source.Cluster> sourcesOf(ClusterType type, List<Source.Cluster> sources) {
-        return sources.stream().filter(source -> source.type() == type);
     }
 
     @Override

@@ -34,7 +34,8 @@ final class ColdStarts {
 
     private static Map<String, Double> sample(Source.Start source, Path target) throws IOException {
         Path directory = Files.createTempDirectory("tidemark-start");
-        try (ClusterProcess process = new ClusterProcess(source.type(), target, ColdStart.class, directory)) {
+        try (ClusterProcess process =
+                new ClusterProcess(source.build(), source.type(), target, ColdStart.class, directory)) {
             return process.nextSample("start");
         } finally {
             IoUtil.delete(directory.toFile(), true);

@@ -14,11 +14,12 @@ import joptsimple.OptionSet;
 /** The command behind {@code jmh/compare}. */
 public final class Compare {
     private static final String USAGE = """
-        Usage: jmh/compare [--quick] [--rows PREFIX,...] [--json FILE] [--page]
+        Usage: jmh/compare [--quick] [--rows PREFIX,...] [--release COMMIT] [--json FILE] [--page]
                jmh/compare --page FILE...
                jmh/compare --no-flag ...  runs Tidemark without --add-exports; must be the first option
-          --quick  take one sample of each figure instead of three
+          --quick  take one sample of each figure instead of five
           --rows   run only the rows whose names start with one of the prefixes
+          --release  also run each row on the build of an earlier commit or tag, and print the ratio to it
           --list   print the rows without running them
           --json   write all samples to FILE as sections finish (default: jmh/target/compare/last.json)
           --page   rewrite the measured sections of docs/reference/performance.md as they finish, or
@@ -52,6 +53,7 @@ public final class Compare {
         var json = parser.accepts("json")
                 .withRequiredArg()
                 .defaultsTo(root.resolve("jmh/target/compare/last.json").toString());
+        var release = parser.accepts("release").withRequiredArg();
         var files = parser.nonOptions();
         OptionSet options = parser.parse(arguments);
         List<Row> rows = Rows.select(options.valuesOf(prefixes));
@@ -65,7 +67,11 @@ public final class Compare {
                     "%-32s %s: %s%n",
                     row.heading().id(), row.heading().section(), row.heading().title()));
         } else if (!options.valuesOf(files).isEmpty()) {
-            if (!options.has("page") || options.has("quick") || options.has(prefixes) || options.has(json)) {
+            if (!options.has("page")
+                    || options.has("quick")
+                    || options.has(prefixes)
+                    || options.has(json)
+                    || options.has(release)) {
                 throw new IllegalArgumentException(
                         "files need --page and no other option: files=" + options.valuesOf(files));
             }
@@ -75,6 +81,9 @@ public final class Compare {
             }
             Page.rewrite(page, all, reports);
         } else {
+            Path target = root.resolve("jmh/target");
+            List<Row> measured =
+                    options.has(release) ? Rows.against(Build.release(target, options.valueOf(release)), rows) : rows;
             Effort effort = options.has("quick") ? Effort.QUICK : Effort.FULL;
             Report report = Report.start(effort);
             Path file = Path.of(options.valueOf(json));
@@ -84,7 +93,7 @@ public final class Compare {
             Files.createDirectories(file.toAbsolutePath().getParent());
             report.write(file);
             System.out.println(report.machine() + "; commit: " + report.commit() + "; mode: " + report.mode());
-            measure(rows, effort, root.resolve("jmh/target"), results -> {
+            measure(measured, effort, target, results -> {
                 report.rows().addAll(results);
                 report.write(file);
                 if (options.has("page")) {
@@ -109,12 +118,15 @@ public final class Compare {
                         .toList();
                 left = left.subList(section.size(), left.size());
                 System.err.println("compare: measuring " + title);
+                StolenTime before = StolenTime.now();
                 Samples samples = new Samples();
                 JmhForks.run(sources(section, Source.Jmh.class), effort, samples, target);
                 ColdStarts.run(sources(section, Source.Start.class), effort, samples, target);
                 clusters.run(sources(section, Source.Cluster.class), sources(left, Source.Cluster.class), samples);
                 List<Result> results = section.stream().map(samples::result).toList();
                 results.forEach(result -> print(result, Duration.ofNanos(System.nanoTime() - startNs)));
+                System.out.println("        CPU time that the hypervisor took during this section: "
+                        + StolenTime.now().percentSince(before) + " %");
                 listener.onMeasured(results);
             }
         }
@@ -135,7 +147,7 @@ public final class Compare {
                 ? result.figureText(0) + "; " + result.series().get(1).label() + ": " + result.figureText(1)
                 : "";
         System.out.printf(
-                "%4d s  %-32s %-26s %-16s %s%n",
+                "%4d s  %-36s %-26s %-16s %s%n",
                 elapsed.toSeconds(), result.heading().id(), result.summaryText(), result.targetText(), figures);
         for (Result.Series series : result.series()) {
             if (series.failure() != null) {

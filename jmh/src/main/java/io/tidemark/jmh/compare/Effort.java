@@ -3,7 +3,7 @@ package io.tidemark.jmh.compare;
 /** How long the comparison runs. */
 enum Effort {
     QUICK(1),
-    FULL(3);
+    FULL(5);
 
     /** The samples of each source. */
     final int rounds;

@@ -19,7 +19,10 @@ import org.openjdk.jmh.runner.options.ChainedOptionsBuilder;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 
-/** Runs JMH methods in alternating forks. A sample is the median of one fork's measured iterations. */
+/**
+ * Runs JMH methods in alternating forks. A sample is the median of one fork's measured iterations. If a method's first
+ * fork is not warm, it is repeated with twice the warm-up, which later forks keep.
+ */
 final class JmhForks {
     static final String SCORE = "score";
     /** The median of the times that a benchmark samples. */
@@ -28,17 +31,28 @@ final class JmhForks {
     static final String PER_RECORD = "perRecord";
 
     private static final long TIMEOUT_MINUTES = 2;
+    private static final TimeValue ITERATION_TIME = TimeValue.milliseconds(300);
+    private static final int WARMUP_FACTOR_MAX = 4;
+    private static final String CLASS_PATH = "java.class.path";
 
     private JmhForks() {}
 
     static void run(List<Source.Jmh> sources, Effort effort, Samples samples, Path target) {
         List<Source.Jmh> turns = new ArrayList<>(sources);
+        Map<Source.Jmh, Integer> warmups = new HashMap<>();
         for (int round = 0; round < effort.rounds; round++) {
             for (Source.Jmh source : turns) {
-                Path log = target.resolve(
-                        "compare/" + source.benchmark() + "-" + String.join("-", source.parameters()) + ".log");
+                Path log = target.resolve("compare/" + source.benchmark() + "-" + String.join("-", source.parameters())
+                        + source.build().suffix() + ".log");
                 try {
-                    samples.add(source, medians(fork(options(source).output(log.toString()))));
+                    int count = warmups.getOrDefault(source, source.warmups());
+                    Map<String, Double> metrics = sample(source, count, log);
+                    while (round == 0 && !Samples.isWarm(metrics) && count < WARMUP_FACTOR_MAX * source.warmups()) {
+                        count *= 2;
+                        metrics = sample(source, count, log);
+                    }
+                    warmups.put(source, count);
+                    samples.add(source, metrics);
                 } catch (RunnerException | RuntimeException e) {
                     samples.fail(source, e + ": log=" + log);
                 }
@@ -48,16 +62,25 @@ final class JmhForks {
         }
     }
 
+    private static Map<String, Double> sample(Source.Jmh source, int warmups, Path log) throws RunnerException {
+        // JMH gives its forks the class path in this property, and has no option for it.
+        String own = System.setProperty(CLASS_PATH, source.build().classPath());
+        try {
+            return medians(fork(options(source).warmupIterations(warmups).output(log.toString())));
+        } finally {
+            System.setProperty(CLASS_PATH, own);
+        }
+    }
+
     private static ChainedOptionsBuilder options(Source.Jmh source) {
-        TimeValue time = TimeValue.milliseconds(source.iterationMs());
         ChainedOptionsBuilder options = new OptionsBuilder()
                 .include(Pattern.quote("." + source.benchmark()) + "$")
                 .forks(1)
                 .shouldFailOnError(true)
-                .warmupIterations(source.warmups())
-                .warmupTime(time)
+                .addProfiler(CompilerProfiler.class)
+                .warmupTime(ITERATION_TIME)
                 .measurementIterations(source.iterations())
-                .measurementTime(time);
+                .measurementTime(ITERATION_TIME);
         for (String parameter : source.parameters()) {
             String[] pair = parameter.split("=", 2);
             options.param(pair[0], pair[1]);

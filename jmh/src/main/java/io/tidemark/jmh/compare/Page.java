@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Rewrites the tables and charts of the performance page. Comments in the page mark the place of each section. */
+/** Rewrites the tables and the chart of the performance page. Comments in the page mark the place of each section. */
 final class Page {
     static final String END = "<!-- End of the generated part. -->";
     static final String MACHINE = "Machine";
+    static final String CHART = "performance.svg";
 
     private final Path file;
     private String text;
@@ -76,9 +76,10 @@ final class Page {
             String note = rows.stream().map(Result::series).anyMatch(quick::contains)
                     ? "\nThese figures are from a `--quick` run.\n"
                     : "";
-            page.replace(section.getKey(), page.chart(section.getKey(), rows) + table(rows) + note);
+            page.replace(section.getKey(), table(rows) + note);
         }
         Files.writeString(file, page.text);
+        Files.writeString(file.resolveSibling(CHART), Chart.of(page.text));
     }
 
     private static Map<String, List<Result>> sections(List<Row.Heading> all, Map<String, Result> results)
@@ -126,18 +127,6 @@ final class Page {
         text = text.substring(0, begin) + begin(section) + "\n\n" + content + "\n" + text.substring(end);
     }
 
-    /** Writes the chart of a section that compares speeds, and returns the link to it. */
-    private String chart(String section, List<Result> rows) throws IOException {
-        List<Result> speedups = rows.stream().filter(Result::hasSpeedup).toList();
-        if (speedups.size() < 3) {
-            return "";
-        }
-        String chart = "charts/" + section.toLowerCase(Locale.ROOT).replaceAll("\\W+", "-") + ".svg";
-        Files.createDirectories(file.resolveSibling("charts"));
-        Files.writeString(file.resolveSibling(chart), Chart.draw(speedups));
-        return "![Chart of the ratios in the following table](" + chart + ")\n\n";
-    }
-
     private static String table(List<Result> rows) {
         StringBuilder table = new StringBuilder("| Work | Tidemark | Compared with | Ratio |\n|---|---|---|---|\n");
         for (Result row : rows) {
@@ -146,7 +135,7 @@ final class Page {
                             row.figureText(0),
                             row.series().get(1).label() + ": " + row.figureText(1),
                             row.summaryText() + (row.loses() ? ", **slower**" : ""))
-                    : List.of(row.summaryText(), "", "");
+                    : List.of(row.figureText(0), "", "");
             table.append("| " + row.heading().title() + " | " + String.join(" | ", cells) + " |\n");
         }
         return table.toString();

@@ -14,12 +14,18 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 
 /** One run of the command, as stored in JSON. */
 record Report(String date, String commit, String mode, String machine, String peers, List<Result> rows) {
-    private static final ObjectMapper JSON = new ObjectMapper()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+    private static final ObjectMapper JSON =
+            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    Report {
+        Objects.requireNonNull(mode, "no mode");
+        Objects.requireNonNull(machine, "no machine");
+        Objects.requireNonNull(rows, "no rows");
+    }
 
     /** Describes this run; the caller adds the rows. */
     static Report start(Effort effort) throws IOException {

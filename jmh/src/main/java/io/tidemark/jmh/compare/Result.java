@@ -10,9 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A measured row. */
 record Result(Row.Heading heading, List<Series> series) {
-    /** One system's samples, in the order in which they were taken. */
+    /** From this share of the CPU time in the JIT compilers on, a system does not count as warm. */
+    static final int COMPILER_PERCENT_MAX = 5;
+
+    /** One system's samples, in the order in which they were taken, with the median share of its compilers. */
     record Series(
-            String label, List<Double> samples, @Nullable String failure) {
+            String label, List<Double> samples, @Nullable String failure, double compilerPercent) {
         double median() {
             return Result.median(samples);
         }
@@ -46,15 +49,11 @@ record Result(Row.Heading heading, List<Series> series) {
 
     boolean missesTarget() {
         Double target = heading.aim();
-        return target != null
-                && !failed()
-                && (heading.kind() == Row.Kind.COST
-                        ? summary().value() > target
-                        : summary().value() < target);
+        return target != null && !failed() && summary().value() < target;
     }
 
     boolean hasSpeedup() {
-        return hasRatio() && !failed() && heading.kind() != Row.Kind.COST;
+        return hasRatio() && !failed();
     }
 
     boolean loses() {
@@ -70,7 +69,8 @@ record Result(Row.Heading heading, List<Series> series) {
                 ? ""
                 : " (" + number(Collections.min(each.samples())) + " to " + number(Collections.max(each.samples()))
                         + ")";
-        return number(each.median()) + " " + heading.unit() + range;
+        return number(each.median()) + " " + heading.unit() + range
+                + (each.compilerPercent() < COMPILER_PERCENT_MAX ? "" : " †");
     }
 
     String summaryText() {
@@ -89,7 +89,7 @@ record Result(Row.Heading heading, List<Series> series) {
         if (target == null) {
             return "";
         }
-        String bound = (heading.kind() == Row.Kind.COST ? "≤ " : "≥ ") + number(target) + summaryUnit();
+        String bound = "≥ " + number(target) + summaryUnit();
         return failed() ? bound : bound + (missesTarget() ? ", missed" : ", met");
     }
 

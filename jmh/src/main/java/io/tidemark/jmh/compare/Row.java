@@ -10,9 +10,7 @@ record Row(Heading heading, List<Figure> figures) {
         /** Tidemark's rate, divided by the peer's; higher is better. */
         RATE,
         /** The peer's time, divided by Tidemark's; higher is better. */
-        TIME,
-        /** Tidemark's cost, divided by the peer's if there is one; lower is better. */
-        COST
+        TIME
     }
 
     /** What is stored with the samples. {@code aim} is the target, under its name in the JSON output. */

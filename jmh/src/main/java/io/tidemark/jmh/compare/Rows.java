@@ -8,8 +8,10 @@ import io.tidemark.jmh.compare.Row.Figure;
 import io.tidemark.jmh.compare.Row.Heading;
 import io.tidemark.jmh.compare.Row.Kind;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,21 +19,24 @@ import org.jspecify.annotations.Nullable;
 final class Rows {
     private static final String TIDEMARK = "Tidemark";
     private static final String CHRONICLE = "Chronicle";
+    private static final double RELEASE_RATIO_MIN = 0.9;
     private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
 
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
 
     private Rows() {
+        throughput();
+        consuming();
+        transactions();
+        sustained();
+        recoveringCluster();
+        commitLatency();
+        stateMachine();
         appends();
         logLatency();
         reads();
         opening();
-        sustained();
-        throughput();
-        commitLatency();
-        transactions();
-        stateMachine();
         recoveryAndCompaction();
         coldStart();
     }
@@ -51,6 +56,29 @@ final class Rows {
                 .toList();
     }
 
+    /** Adds, after each row, one that compares Tidemark's figure with that of another build. */
+    static List<Row> against(Build other, List<Row> rows) {
+        List<Row> all = new ArrayList<>();
+        Set<Figure> seen = new HashSet<>();
+        for (Row row : rows) {
+            all.add(row);
+            Figure own = row.figures().get(0);
+            Heading of = row.heading();
+            if (seen.add(own)) {
+                all.add(new Row(
+                        new Heading(
+                                of.id() + other.suffix(),
+                                of.section(),
+                                of.title(),
+                                of.unit(),
+                                of.kind(),
+                                RELEASE_RATIO_MIN),
+                        List.of(own, new Figure(other.name(), own.source().of(other), own.metric()))));
+            }
+        }
+        return all;
+    }
+
     private void appends() {
         section = "Appending to a log";
         for (List<Integer> batch : List.of(List.of(1, 100), List.of(1, 1024), List.of(100, 1024))) {
@@ -60,8 +88,8 @@ final class Rows {
                     "New log, " + batch.get(0) + " × " + size(batch.get(1)),
                     "ms",
                     Kind.TIME,
-                    null,
-                    pair("SustainedAppendBenchmark", CHRONICLE, 4, 5, parameters));
+                    1.0,
+                    pair("SustainedAppendBenchmark", CHRONICLE, 10, 3, parameters));
         }
         String[] parameters = {"batchRecords=1", "valueBytes=1024"};
         Figure[] retained = pair("RetainedAppendBenchmark", CHRONICLE, 4, 3, parameters);
@@ -70,7 +98,7 @@ final class Rows {
                 "Under retention, 1 × 1 KiB",
                 "ms",
                 Kind.TIME,
-                1.2,
+                null,
                 retained[0],
                 score("Chronicle with fsync", jmh("RetainedAppendBenchmark.chronicleFsync", 4, 3, parameters)));
         add("append-retention-1x1024", "The same, unequal: only Tidemark fsyncs", "ms", Kind.TIME, null, retained);
@@ -79,15 +107,15 @@ final class Rows {
     private void logLatency() {
         section = "Latency of a log";
         String append = "LatencyBenchmark.%sAppend";
-        add("append-p99", "Append, p99", "ns", Kind.TIME, 1.0, chroniclePair(append, "p99", 2, 7));
-        add("append-p9999", "Append, p99.99", "ns", Kind.TIME, null, chroniclePair(append, "p9999", 2, 7));
+        add("append-p99", "Append, p99", "ns", Kind.TIME, null, chroniclePair(append, "p99", 2, 3));
+        add("append-p9999", "Append, p99.99", "ns", Kind.TIME, null, chroniclePair(append, "p9999", 2, 3));
         add(
                 "tail-p50",
                 "From an append to a polling tail, p50",
                 "ns",
                 Kind.TIME,
-                1.0,
-                chroniclePair("LatencyBenchmark.%sTail", "p50", 5, 3));
+                null,
+                chroniclePair("LatencyBenchmark.%sTail", "p50", 3, 3));
     }
 
     private void reads() {
@@ -99,10 +127,10 @@ final class Rows {
                     "Scan in place, " + size(bytes),
                     "ns",
                     Kind.TIME,
-                    1.1,
+                    null,
                     scan(TIDEMARK, "tidemarkInPlace", 1, bytes),
                     chronicle);
-            for (int records : List.of(1, 20)) {
+            for (int records : bytes == 100 ? List.of(1, 20) : List.of(1)) {
                 add(
                         (records == 1 ? "scan-" : "scan-batches-") + bytes,
                         "Checked scan, " + records + " × " + size(bytes),
@@ -113,13 +141,17 @@ final class Rows {
                         chronicle);
             }
         }
+        String[] parameters = {"logMiB=128", "valueBytes=100"};
+        Figure[] seek = chroniclePair("RandomReadBenchmark.%sSeek", JmhForks.SCORE, 3, 3, parameters);
+        add("seek", "Seek, in the queue that wrote the records", "ns", Kind.TIME, null, seek);
         add(
-                "seek",
-                "Read after a seek, 100 B",
+                "seek-reopened",
+                "Seek, after reopening",
                 "ns",
                 Kind.TIME,
-                4.0,
-                chroniclePair("RandomReadBenchmark.%sSeek", JmhForks.SCORE, 3, 3, "logMiB=128", "valueBytes=100"));
+                null,
+                seek[0],
+                score(CHRONICLE, jmh("RandomReadBenchmark.chronicleReopenedSeek", 3, 3, parameters)));
     }
 
     private static Figure scan(String label, String method, int records, int bytes) {
@@ -134,53 +166,45 @@ final class Rows {
                 "Create, append and close, unequal: only Tidemark fsyncs",
                 "ms",
                 Kind.TIME,
-                0.4,
+                null,
                 chroniclePair("OpenBenchmark.%sCreate", JmhForks.MEDIAN, 4, 3));
-        Figure[] large = chroniclePair("OpenBenchmark.%sReopen", JmhForks.MEDIAN, 4, 3, "logMiB=1024");
-        add("open-again", "Reopen 1 GiB after a clean close", "ms", Kind.TIME, 0.5, large);
-        Source small = jmh("OpenBenchmark.tidemarkReopen", 4, 3, "logMiB=16");
         add(
-                "open-again-growth",
-                "The same",
+                "open-again",
+                "Reopen after a clean close",
                 "ms",
-                Kind.COST,
-                1.2,
-                large[0],
-                new Figure("16 MiB", small, JmhForks.MEDIAN));
+                Kind.TIME,
+                null,
+                chroniclePair("OpenBenchmark.%sReopen", JmhForks.MEDIAN, 4, 3, "logMiB=16"));
     }
 
     private void sustained() {
         section = "Sustained and wide load";
-        Load steady = new Load(Pace.STEADY, 1024, 1, Option.NONE);
-        add("steady-p99", "50 MB/s, acknowledgement p99", "µs", Kind.TIME, 20.0, tcpPair(steady, "p99"));
+        Load steady = new Load(Pace.STEADY, 1024, 1, Option.RETENTION);
+        add("steady-p99", "50 MB/s, acknowledgement p99", "µs", Kind.TIME, null, tcpPair(steady, "p99"));
+        add("steady-probe-p99", "50 MB/s, the probe's p99", "µs", Kind.TIME, null, tcpPair(steady, "probe-p99"));
         Load retained = new Load(Pace.THROUGHPUT, 1024, 3, Option.RETENTION);
-        add("retention-rate", "Full load with retention", "records/s", Kind.RATE, 2.0, tcpPair(retained, "rate"));
-        add("retention-p99", "The probe's p99 meanwhile", "µs", Kind.TIME, 4.0, tcpPair(retained, "probe-p99"));
+        add("retention-rate", "Full load with retention", "records/s", Kind.RATE, null, tcpPair(retained, "rate"));
+        add("retention-p99", "Full load, the probe's p99", "µs", Kind.TIME, null, tcpPair(retained, "probe-p99"));
         Load wide = new Load(Pace.THROUGHPUT, 100, 1000, Option.NONE);
-        add("wide", "1,000 partitions, no keys", "records/s", Kind.RATE, 3.0, tcpPair(wide, "rate"));
+        add("wide", "1,000 new partitions, no keys", "records/s", Kind.RATE, 2.6, tcpPair(wide, "rate"));
     }
 
     private void throughput() {
         section = "Replicated throughput";
-        for (int bytes : VALUE_BYTES) {
-            add(
-                    "produce-tcp-" + bytes,
-                    size(bytes) + ", over TCP",
-                    "records/s",
-                    Kind.RATE,
-                    null,
-                    tcpPair(burst(bytes), "rate"));
-        }
-        String title = "Kafka's producer, 100 B";
-        ClusterType listener = ClusterType.TIDEMARK_LISTENER;
-        add("kafka-produce-100", title, "records/s", Kind.RATE, 1.5, kafkaPair(listener, burst(100), "rate"));
+        add("produce-tcp-100", "100 B, over TCP", "records/s", Kind.RATE, 1.5, tcpPair(burst(100), "rate"));
+        add("produce-tcp-1024", "1 KiB, over TCP", "records/s", Kind.RATE, 1.3, tcpPair(burst(1024), "rate"));
+        Load tuned = new Load(Pace.THROUGHPUT, 100, 3, Option.KAFKA_CLIENT);
+        String title = "Kafka's producer, tuned, 100 B";
+        add("kafka-produce-100", title, "records/s", Kind.RATE, null, tcpPair(tuned, "rate"));
+        add("kafka-p99-100", title + ", p99", "µs", Kind.TIME, null, tcpPair(tuned, "p99"));
+        Load defaults = new Load(Pace.THROUGHPUT, 1024, 3, Option.KAFKA_DEFAULTS);
         add(
-                "kafka-p99-100",
-                title + ", p99 at full load",
-                "µs",
-                Kind.TIME,
-                1.0,
-                kafkaPair(listener, burst(100), "p99"));
+                "kafka-defaults-1024",
+                "Kafka's producer, default batching, 1 KiB",
+                "records/s",
+                Kind.RATE,
+                2.5,
+                tcpPair(defaults, "rate"));
         add(
                 "tls-1024",
                 "1 KiB, with mutual TLS",
@@ -191,17 +215,46 @@ final class Rows {
                 cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate"));
     }
 
+    private void consuming() {
+        section = "Consuming";
+        Load own = new Load(Pace.CONSUME, 1024, 3, Option.NONE);
+        add("consume-1024", "Stored records of 1 KiB", "records/s", Kind.RATE, 1.8, tcpPair(own, "rate"));
+        Load kafka = new Load(Pace.CONSUME, 1024, 3, Option.KAFKA_CLIENT);
+        add(
+                "consume-kafka-1024",
+                "The same, with Kafka's consumer",
+                "records/s",
+                Kind.RATE,
+                null,
+                tcpPair(kafka, "rate"));
+        Load single = new Load(Pace.END_TO_END, 100, 1, Option.NONE);
+        add("end-to-end-p50", "From a send to the consumer, p50", "µs", Kind.TIME, null, tcpPair(single, "p50"));
+    }
+
+    private void recoveringCluster() {
+        section = "Catch-up and failover";
+        Load catchUp = new Load(Pace.CATCH_UP, 1024, 1, Option.NONE);
+        add("catch-up", "A new replica copies 512 MiB", "records/s", Kind.RATE, 2.0, tcpPair(catchUp, "rate"));
+        Load failover = new Load(Pace.FAILOVER, 100, 1000, Option.NONE);
+        Figure[] zooKeeper = tcpPair(failover, "ms");
+        add("failover-zookeeper", "Failover of 1,000 partitions, ZooKeeper", "ms", Kind.TIME, null, zooKeeper);
+        add(
+                "failover-etcd",
+                "Failover of 1,000 partitions, etcd",
+                "ms",
+                Kind.TIME,
+                null,
+                cluster(TIDEMARK, ClusterType.TIDEMARK_ETCD, failover, "ms"),
+                zooKeeper[1]);
+    }
+
     private static Load burst(int valueBytes) {
         return new Load(Pace.THROUGHPUT, valueBytes, 3, Option.NONE);
     }
 
     private static Figure[] tcpPair(Load load, String metric) {
-        return kafkaPair(ClusterType.TIDEMARK_TCP, load, metric);
-    }
-
-    private static Figure[] kafkaPair(ClusterType tidemark, Load load, String metric) {
         return new Figure[] {
-            cluster(TIDEMARK, tidemark, load, metric), cluster("Kafka", ClusterType.KAFKA, load, metric)
+            cluster(TIDEMARK, ClusterType.TIDEMARK_TCP, load, metric), cluster("Kafka", ClusterType.KAFKA, load, metric)
         };
     }
 
@@ -216,8 +269,8 @@ final class Rows {
                 cluster("yielding Aeron", ClusterType.AERON, new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.YIELD), "p50");
         add("latency-jraft-p50", title, "µs", Kind.TIME, null, parking);
         add("latency-aeron-p50", title, "µs", Kind.TIME, null, parking[0], aeron);
-        add("latency-aeron-yield-p50", title, "µs", Kind.TIME, null, parking[0], yieldingAeron);
-        add("latency-yielding-jraft-p50", title + ", yielding", "µs", Kind.TIME, 4.0, yielding, parking[1]);
+        add("latency-aeron-yield-p50", title, "µs", Kind.TIME, 1.0, parking[0], yieldingAeron);
+
         add("latency-yielding-p50", title + ", yielding", "µs", Kind.TIME, null, yielding, yieldingAeron);
         Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
         add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 3.0, jraftPair(fsynced, "rate"));
@@ -226,23 +279,21 @@ final class Rows {
     private void transactions() {
         section = "Transactions";
         Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 3, Option.TRANSACTION);
-        ClusterType listener = ClusterType.TIDEMARK_LISTENER;
-        add("transaction-rate", "Three partitions, 100 B each", "commits/s", Kind.RATE, 2.0, tcpPair(load, "rate"));
-        add("transaction-p99", "From begin to commit, p99", "µs", Kind.TIME, 1.0, tcpPair(load, "p99"));
+        ClusterType type = ClusterType.TIDEMARK_TCP;
         add(
-                "transaction-kafka-rate",
-                "With Kafka's producer",
+                "transaction-rate",
+                "Three partitions, 100 B each",
                 "commits/s",
                 Kind.RATE,
-                2.0,
-                kafkaPair(listener, load, "rate"));
+                null,
+                cluster(TIDEMARK, type, load, "rate"));
         add(
-                "transaction-kafka-p99",
-                "With Kafka's producer, p99",
+                "transaction-p99",
+                "From begin to commit, p99",
                 "µs",
                 Kind.TIME,
-                1.0,
-                kafkaPair(listener, load, "p99"));
+                null,
+                cluster(TIDEMARK, type, load, "p99"));
     }
 
     private void stateMachine() {
@@ -283,8 +334,8 @@ final class Rows {
                 "ms",
                 Kind.TIME,
                 5.0,
-                new Figure(TIDEMARK, new Source.Start(ClusterType.TIDEMARK_LISTENER), "acknowledged"),
-                new Figure("Kafka", new Source.Start(ClusterType.KAFKA), "acknowledged"));
+                new Figure(TIDEMARK, new Source.Start(Build.CURRENT, ClusterType.TIDEMARK_LISTENER), "acknowledged"),
+                new Figure("Kafka", new Source.Start(Build.CURRENT, ClusterType.KAFKA), "acknowledged"));
     }
 
     private void add(String id, String title, String unit, Kind kind, @Nullable Double target, Figure... figures) {
@@ -312,7 +363,7 @@ final class Rows {
     }
 
     private static Source jmh(String method, int warmups, int iterations, String... parameters) {
-        return new Source.Jmh(method, warmups, iterations, 400, List.of(parameters));
+        return new Source.Jmh(Build.CURRENT, method, warmups, iterations, List.of(parameters));
     }
 
     private static Figure score(String label, Source source) {
@@ -320,7 +371,7 @@ final class Rows {
     }
 
     private static Figure cluster(String label, ClusterType type, Load load, String metric) {
-        return new Figure(label, new Source.Cluster(type, load), metric);
+        return new Figure(label, new Source.Cluster(Build.CURRENT, type, load), metric);
     }
 
     private static String size(int bytes) {

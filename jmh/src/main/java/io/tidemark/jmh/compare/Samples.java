@@ -1,5 +1,6 @@
 package io.tidemark.jmh.compare;
 
+import io.tidemark.jmh.cluster.CompilerShare;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +16,11 @@ final class Samples {
         samples.computeIfAbsent(source, key -> new ArrayList<>()).add(metrics);
     }
 
+    /** Whether the JIT compilers took so little CPU time that a sample shows the compiled code. */
+    static boolean isWarm(Map<String, Double> metrics) {
+        return metrics.getOrDefault(CompilerShare.METRIC, 0.0) < Result.COMPILER_PERCENT_MAX;
+    }
+
     void fail(Source source, String reason) {
         failures.putIfAbsent(source, reason);
     }
@@ -28,16 +34,21 @@ final class Samples {
                 row.heading(), row.figures().stream().map(this::series).toList());
     }
 
-    private Result.Series series(Row.Figure figure) {
-        List<Double> values = samples.getOrDefault(figure.source(), List.of()).stream()
-                .map(metrics -> metrics.get(figure.metric()))
+    private List<Double> values(Source source, String metric) {
+        return samples.getOrDefault(source, List.of()).stream()
+                .map(metrics -> metrics.get(metric))
                 .filter(Objects::nonNull)
                 .filter(Double::isFinite)
                 .toList();
+    }
+
+    private Result.Series series(Row.Figure figure) {
+        List<Double> values = values(figure.source(), figure.metric());
+        List<Double> shares = values(figure.source(), CompilerShare.METRIC);
         String failure = failures.get(figure.source());
         if (failure == null && values.isEmpty()) {
             failure = "no samples: metric=" + figure.metric();
         }
-        return new Result.Series(figure.label(), values, failure);
+        return new Result.Series(figure.label(), values, failure, shares.isEmpty() ? 0 : Result.median(shares));
     }
 }

@@ -6,13 +6,30 @@ import java.util.List;
 
 /** Something that yields samples. Rows with equal sources share them. */
 sealed interface Source {
+    /** Returns the same source, with the library of another build. */
+    Source of(Build other);
+
     /** A JMH method. {@code parameters} are {@code name=value}. */
-    record Jmh(String benchmark, int warmups, int iterations, int iterationMs, List<String> parameters)
-            implements Source {}
+    record Jmh(Build build, String benchmark, int warmups, int iterations, List<String> parameters) implements Source {
+        @Override
+        public Source of(Build other) {
+            return new Jmh(other, benchmark, warmups, iterations, parameters);
+        }
+    }
 
     /** The start of one embedded broker in a new JVM. */
-    record Start(ClusterType type) implements Source {}
+    record Start(Build build, ClusterType type) implements Source {
+        @Override
+        public Source of(Build other) {
+            return new Start(other, type);
+        }
+    }
 
     /** A load on a cluster. */
-    record Cluster(ClusterType type, Load load) implements Source {}
+    record Cluster(Build build, ClusterType type, Load load) implements Source {
+        @Override
+        public Source of(Build other) {
+            return new Cluster(other, type, load);
+        }
+    }
 }

@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jmh.cluster.CompilerShare;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
@@ -23,8 +26,8 @@ class CompareTest {
         return new Result(
                 new Row.Heading(id, "Some work", "a < b", "ms", kind, 2.0),
                 List.of(
-                        new Result.Series("Tidemark", List.of(samples), samples.length == 0 ? "crashed" : null),
-                        new Result.Series("Peer", List.of(4.0, 8.0, 6.0), null)));
+                        new Result.Series("Tidemark", List.of(samples), samples.length == 0 ? "crashed" : null, 0),
+                        new Result.Series("Peer", List.of(4.0, 8.0, 6.0), null, 0)));
     }
 
     private Report saved(String machine, Result... rows) throws IOException {
@@ -40,7 +43,42 @@ class CompareTest {
                 "0.333 × (0.25 to 0.5)",
                 result("a", Row.Kind.RATE, 1.0, 2.0, 3.0).summaryText());
         assertEquals("≥ 2 ×, missed", result("a", Row.Kind.RATE, 1.0, 2.0, 3.0).targetText());
-        assertEquals("≤ 2 ×, met", result("a", Row.Kind.COST, 1.0, 2.0, 3.0).targetText());
+    }
+
+    @Test
+    void stolenTimeIsAShareOfAllTimesButThoseOfGuests() {
+        StolenTime before = StolenTime.parse("cpu  100 0 100 100 0 0 0 100 7 7");
+        assertEquals(25, StolenTime.parse("cpu  130 0 110 135 0 0 0 125 37 7").percentSince(before));
+    }
+
+    @Test
+    void aFigureIsMarkedIfTheCompilersWereBusyInMostOfItsSamples() {
+        Row row = Rows.select(List.of("produce")).get(0);
+        Samples samples = new Samples();
+        for (double percent : List.of(1.0, 4.0, 30.0)) {
+            samples.add(row.figures().get(0).source(), Map.of("rate", 2.0, CompilerShare.METRIC, percent));
+            samples.add(row.figures().get(1).source(), Map.of("rate", 1.0, CompilerShare.METRIC, percent + 1));
+        }
+        assertEquals("2 records/s (2 to 2)", samples.result(row).figureText(0));
+        assertEquals("1 records/s (1 to 1) †", samples.result(row).figureText(1));
+    }
+
+    @Test
+    void aReleaseRunsEachOfTidemarksFiguresOnceWithItsOwnLibrary() throws IOException {
+        assertThrows(IllegalArgumentException.class, () -> Build.release(root, "v1"));
+        Path jar =
+                Files.createFile(Files.createDirectory(root.resolve("releases")).resolve("v1.jar"));
+        Build release = Build.release(root, "v1");
+        List<Row> rows = Rows.against(release, Rows.select(List.of("seek")));
+        assertEquals(
+                List.of("seek", "seek@v1", "seek-reopened"),
+                rows.stream().map(row -> row.heading().id()).toList());
+        assertEquals(
+                rows.get(0).figures().get(0).source().of(release),
+                rows.get(1).figures().get(1).source());
+        assertTrue(
+                release.classPath().startsWith(root.resolve("classes") + File.pathSeparator + jar),
+                release.classPath());
     }
 
     private Path page() throws IOException {
@@ -91,7 +129,7 @@ class CompareTest {
         }
         var chart = DocumentBuilderFactory.newInstance()
                 .newDocumentBuilder()
-                .parse(root.resolve("charts/some-work.svg").toFile());
+                .parse(root.resolve(Page.CHART).toFile());
         assertTrue(chart.getDocumentElement().getTextContent().contains("a < b vs Peer"));
     }
 
@@ -113,6 +151,7 @@ class CompareTest {
     @Test
     void thePublishedPageShowsEveryRow() throws IOException {
         String text = Files.readString(Path.of("../docs/reference/performance.md"));
+        assertEquals(Chart.of(text), Files.readString(Path.of("../docs/reference", Page.CHART)));
         for (Row row : Rows.select(List.of())) {
             int begin = text.indexOf(Page.begin(row.heading().section()));
             assertTrue(begin >= 0, row.heading().section());
