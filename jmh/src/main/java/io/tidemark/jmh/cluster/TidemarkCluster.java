@@ -1,5 +1,6 @@
 package io.tidemark.jmh.cluster;
 
+import io.tidemark.client.PartitionDescription;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
@@ -169,12 +170,14 @@ final class TidemarkCluster implements RunningCluster {
         private final byte[] value;
         private final boolean needsCallback;
         private final boolean hasTransactions;
+        private final int initialReplicas;
         private final SendCallback callback;
 
         NativeSender(String topic, Load load, Runnable onCommit) {
             this.topic = topic;
             ownClient = load.option() == Load.Option.OWN_CLIENT ? connector.get() : null;
             hasTransactions = load.option() == Load.Option.TRANSACTION;
+            initialReplicas = load.replicas();
             if (hasTransactions) {
                 producer = client.producer(
                         ProducerConfig.builder().transactionalId(topic).build());
@@ -258,8 +261,10 @@ final class TidemarkCluster implements RunningCluster {
         public long finish() {
             producer.close();
             CloseHelper.close(ownClient);
-            if (!hasFullIsr()) {
-                throw new IllegalStateException("a replica left the ISR: topic=" + topic);
+            List<PartitionDescription> states = client.admin().describeTopic(topic).partitions();
+            // Another broker can reply than the one that reported a new replica in the ISR, and may not know that yet.
+            if (states.stream().anyMatch(partition -> partition.isr().size() < initialReplicas)) {
+                throw new IllegalStateException("a replica left the ISR: topic=" + topic + ", partitions=" + states);
             }
             long records;
             try (Consumer consumer = client.consumer()) {

@@ -44,7 +44,7 @@ final class ClusterProcess implements AutoCloseable {
         // Aeron does not start without the flag.
         process = Jvm.command(
                         classPath, Jvm.HAS_FLAG || type == ClusterType.AERON, directory, main, List.of(type.name()))
-                .redirectError(log.toFile())
+                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
     }
 
