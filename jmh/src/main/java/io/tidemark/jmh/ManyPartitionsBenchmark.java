@@ -129,7 +129,7 @@ public class ManyPartitionsBenchmark {
             send(first, partitions);
         }
         awaitInEveryLog("tidemark.replica");
-        
+
         heapBytes = (double) (liveHeapBytes() - emptyBytes) / partitions / brokers;
         producer = cluster.client().producer();
     }

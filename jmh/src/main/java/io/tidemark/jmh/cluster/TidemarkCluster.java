@@ -1,12 +1,12 @@
 package io.tidemark.jmh.cluster;
 
-import io.tidemark.client.PartitionDescription;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -261,7 +261,8 @@ final class TidemarkCluster implements RunningCluster {
         public long finish() {
             producer.close();
             CloseHelper.close(ownClient);
-            List<PartitionDescription> states = client.admin().describeTopic(topic).partitions();
+            List<PartitionDescription> states =
+                    client.admin().describeTopic(topic).partitions();
             // Another broker can reply than the one that reported a new replica in the ISR, and may not know that yet.
             if (states.stream().anyMatch(partition -> partition.isr().size() < initialReplicas)) {
                 throw new IllegalStateException("a replica left the ISR: topic=" + topic + ", partitions=" + states);
