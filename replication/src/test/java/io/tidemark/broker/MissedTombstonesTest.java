@@ -109,10 +109,11 @@ class MissedTombstonesTest {
         }
     }
 
+    /** The cleaned offset is in the file before readers get it, whereas the limit is stored after that. */
     private static boolean isCompacted(Cluster cluster, int broker) {
         Path file = LogFile.CLEANER.in(cluster.directory(broker).resolve(TOPIC + "-0"));
         return Files.exists(file)
-                && assertDoesNotThrow(() -> Files.readString(file)).contains("cleanedOffset=4\n");
+                && assertDoesNotThrow(() -> Files.readString(file)).contains("tombstoneLimit=4\n");
     }
 
     private static void requireOnlyEarlyIsTold(Client client) {
