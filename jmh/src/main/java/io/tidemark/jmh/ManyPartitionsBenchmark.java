@@ -173,7 +173,7 @@ public class ManyPartitionsBenchmark {
                 Path log = cluster.dataDirectory(broker)
                         .resolve(topics[i / TOPIC_PARTITIONS] + "-" + i % TOPIC_PARTITIONS);
                 while (!Files.exists(log.resolve(file))) {
-                    if (System.nanoTime() - startNs > TimeUnit.MINUTES.toNanos(4)) {
+                    if (System.nanoTime() - startNs > TimeUnit.MINUTES.toNanos(10)) {
                         throw new IllegalStateException("timed out waiting for a file: file=" + log.resolve(file));
                     }
                     TimeUnit.MILLISECONDS.sleep(50);
