@@ -328,7 +328,8 @@ public interface Consumer extends AutoCloseable {
      * @throws OffsetOutOfRangeException if a position is outside the log; seek to continue
      * @throws RecordsLostException if consumed records were lost, or a salvage removed the next; seek to continue
      * @throws MissedTombstonesException if compaction removed tombstones before they were read; seek to continue
-     * @throws TidemarkException if a partition has a non-retriable error
+     * @throws TidemarkException if a partition has a non-retriable error, or if an interrupt has ended the wait of the
+     *     previous poll, and the thread is still interrupted
      * @throws io.tidemark.log.MissingCodecException if a batch's compression library is missing; the message names it,
      *     and no record is skipped
      * @throws ClientClosedException if the consumer or its client is closed

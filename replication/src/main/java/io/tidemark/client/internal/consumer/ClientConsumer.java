@@ -436,6 +436,7 @@ final class ClientConsumer implements Consumer {
         try {
             chunks.checkOpen();
             throwDeferredFailure();
+            waits.onPoll();
             assignment.warnOfAddedPartitions();
             final int count = pollUntil(Deadlines.after(clock.nanoTime(), timeoutNs), handler);
             lastPollFailed = false;
@@ -468,8 +469,12 @@ final class ClientConsumer implements Consumer {
             if (count > 0 && group != null) {
                 group.onDelivered();
             }
-            if (count > 0 || Thread.currentThread().isInterrupted()) {
+            if (count > 0) {
                 return count;
+            }
+            if (Thread.currentThread().isInterrupted()) {
+                waits.onInterruptedPoll(Deadlines.left(nowNs, deadlineNs));
+                return 0;
             }
             if (hasFailure) {
                 waitNs = Math.min(waitNs, Deadlines.left(nowNs, repeatFailureAtNs));

@@ -19,9 +19,14 @@ import java.util.function.BooleanSupplier;
 
 /** The blocking waits of a consumer, which a wakeup, an interrupt or a close ends. */
 final class ConsumerWaits {
+    private static final long INTERRUPTED_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private final ClientAgent.Context context;
     private final ChunkQueue chunks;
     private final AtomicBoolean woken = new AtomicBoolean();
+
+    /** The polls whose wait an interrupt has ended, since a poll last began without one. Consumer thread only. */
+    private long interruptedPolls;
 
     ConsumerWaits(ClientAgent.Context context, ChunkQueue chunks) {
         this.context = context;
@@ -46,6 +51,34 @@ final class ConsumerWaits {
         if (clearWakeup()) {
             throw new WakeupException();
         }
+    }
+
+    void onPoll() {
+        if (interruptedPolls > 0 && !Thread.currentThread().isInterrupted()) {
+            interruptedPolls = 0;
+        }
+    }
+
+    /**
+     * Keeps a loop of interrupted polls from spinning. The first may return, and the second throws. Later ones pause
+     * before they throw, because the loop evidently catches the exception.
+     */
+    void onInterruptedPoll(long leftNs) {
+        if (leftNs == 0 || ++interruptedPolls == 1) {
+            return;
+        }
+        if (interruptedPolls > 2) {
+            final long untilNs = context.clock().nanoTime() + Math.min(leftNs, INTERRUPTED_PAUSE_NS);
+            final long seen = chunks.signals();
+            do {
+                Thread.interrupted();
+            } while (chunks.await(seen, context.clock(), untilNs) && chunks.signals() == seen);
+            Thread.currentThread().interrupt();
+        }
+        throw new TidemarkException(
+                ErrorCode.REQUEST_TIMED_OUT,
+                "the thread is still interrupted, so poll cannot wait; end the loop, or clear the interrupt status",
+                new InterruptedException());
     }
 
     long requestDeadlineNs() {

@@ -2,6 +2,7 @@ package io.tidemark.client.internal.producer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +18,7 @@ import io.tidemark.client.internal.FakeCluster.Act;
 import io.tidemark.client.internal.FakePartition;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.agrona.LangUtil;
@@ -39,6 +41,23 @@ class ClientInterruptTest {
     void close() {
         client.close(Duration.ZERO);
         cluster.close();
+    }
+
+    @Test
+    void shouldEndALoopOfInterruptedPolls() {
+        Consumer consumer = client.consumer();
+        consumer.assign("t");
+        for (int round = 0; round < 2; round++) {
+            Thread.currentThread().interrupt();
+            assertEquals(List.of(), consumer.poll(LONG));
+            assertEquals(List.of(), consumer.poll(Duration.ZERO));
+            for (int poll = 0; poll < 2; poll++) {
+                TidemarkException thrown = assertThrows(TidemarkException.class, () -> consumer.poll(LONG));
+                assertInstanceOf(InterruptedException.class, thrown.getCause());
+            }
+            assertTrue(Thread.interrupted());
+            assertEquals(List.of(), consumer.poll(Duration.ofMillis(1)));
+        }
     }
 
     /** Interrupts a call before it begins or once it waits. It may return, or throw and name the interrupt. */
