@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class ClusterChangeLogger {
     private final int brokerId;
     private final ClusterView view;
     private final PartitionLogBatcher batcher;
+    private final BooleanSupplier isStoreLocal;
     private final Map<PartitionId, Shrink> shrinks = new HashMap<>();
     private final Map<Integer, Long> leavingIncarnations = new HashMap<>();
     private final Map<Integer, Long> unreachableIncarnations = new HashMap<>();
@@ -63,7 +65,8 @@ final class ClusterChangeLogger {
 
     private record Suspect(Replica process, long dueNs) {}
 
-    ClusterChangeLogger(int brokerId, ClusterView view, PartitionLogBatcher batcher) {
+    ClusterChangeLogger(int brokerId, ClusterView view, PartitionLogBatcher batcher, BooleanSupplier isStoreLocal) {
+        this.isStoreLocal = isStoreLocal;
         this.brokerId = brokerId;
         this.view = view;
         this.batcher = batcher;
@@ -258,6 +261,10 @@ final class ClusterChangeLogger {
 
     /** Warns once per term of each partition of a user's topic that has yet to grow. */
     private void reportGrowing() {
+        // No other broker can join a single one that has the store in its own process.
+        if (brokers.size() <= 1 && isStoreLocal.getAsBoolean()) {
+            return;
+        }
         growing.retainAll(view.partitions());
         for (StoredPartition partition : view.states()) {
             int replicas = partition.state().assignment().size();

@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +58,8 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     private volatile String lastFailure = "";
 
-    ConductorEventLogger(int brokerId, ClusterView view, Supplier<Map<String, Long>> laneCounters) {
+    ConductorEventLogger(
+            int brokerId, ClusterView view, Supplier<Map<String, Long>> laneCounters, BooleanSupplier isStoreLocal) {
         this.brokerId = brokerId;
         this.laneCounters = laneCounters;
         this.batcher = new PartitionLogBatcher((level, line) -> {
@@ -67,7 +69,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
                 LOG.info("{}; brokerId={}", line, brokerId);
             }
         });
-        this.changes = new ClusterChangeLogger(brokerId, view, batcher);
+        this.changes = new ClusterChangeLogger(brokerId, view, batcher, isStoreLocal);
     }
 
     ClusterChangeLogger changes() {

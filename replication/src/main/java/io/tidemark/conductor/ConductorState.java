@@ -19,6 +19,10 @@ record ConductorState(
                 view,
                 new LeaseHolder(),
                 new MissedElections(view),
-                new ConductorEventLogger(context.identity().brokerId(), view, context.counters()));
+                new ConductorEventLogger(
+                        context.identity().brokerId(),
+                        view,
+                        context.counters(),
+                        () -> context.stores().current().name().startsWith("local:")));
     }
 }

@@ -12,9 +12,16 @@ import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.coordination.Txn;
+import io.tidemark.image.GrowthScope;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
@@ -34,7 +41,7 @@ class ClusterChangeLoggerTest {
             KnownBroker broker = Records.register(cluster, Records.broker(2, 7));
             ClusterView view = new ClusterView();
             view.brokers(Records.known(broker));
-            var changes = new ClusterChangeLogger(1, view, new PartitionLogBatcher((level, line) -> {}));
+            var changes = new ClusterChangeLogger(1, view, new PartitionLogBatcher((level, line) -> {}), () -> false);
             changes.brokersChanged();
             if (stored.equals("leaving")) {
                 byte[] value = MetadataJson.encode(broker.registration().leaving());
@@ -57,6 +64,35 @@ class ClusterChangeLoggerTest {
         } finally {
             logger.detachAppender(lines);
             logger.setLevel(previous);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1, 0", "true, 2, 1", "false, 1, 1"})
+    void shouldNotWarnOfMissingReplicasInASingleLocalBroker(boolean isStoreLocal, int brokers, int warnings) {
+        try (VirtualCluster cluster = new VirtualCluster()) {
+            ClusterView view = new ClusterView();
+            view.brokers(Records.known(IntStream.rangeClosed(1, brokers)
+                    .mapToObj(id -> Records.register(cluster, Records.broker(id, 7)))
+                    .toArray(KnownBroker[]::new)));
+            view.apply(Records.TOPIC.scoped(GrowthScope.ALL));
+            view.apply(Records.store(
+                    cluster,
+                    PartitionState.initial(List.of(1), List.of(new Replica(1, 7)), 1, Durability.REPLICATED, 1)));
+            List<String> lines = new ArrayList<>();
+            PartitionLogBatcher batcher = new PartitionLogBatcher((level, line) -> lines.add(line));
+            var changes = new ClusterChangeLogger(1, view, batcher, () -> isStoreLocal);
+            changes.brokersChanged();
+            changes.controllerChanged(true);
+
+            changes.tick(TimeUnit.MINUTES.toNanos(1), cluster.client("1"), new CoordinationCalls(cluster.queue("1")));
+            batcher.flush();
+
+            assertEquals(
+                    warnings,
+                    lines.stream()
+                            .filter(line -> line.startsWith("Too few replicas"))
+                            .count());
         }
     }
 }
