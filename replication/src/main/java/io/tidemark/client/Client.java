@@ -97,6 +97,20 @@ public interface Client extends AutoCloseable {
      */
     Consumer consumer(ConsumerConfig config);
 
+    /**
+     * Begins to configure a {@link Listener}, which passes the records of a topic to a handler.
+     *
+     * @param group the consumer group, whose listeners share the topic's partitions
+     */
+    default <T> Listener.Builder<T> listen(Topic<T> topic, String group) {
+        throw Unimplemented.method(Client.class, "listen", this);
+    }
+
+    /** Returns the status of each listener of this client that has not been closed. Never blocks. */
+    default List<ListenerStatus> listeners() {
+        return List.of();
+    }
+
     /** Returns the admin interface, which is valid until the client is closed. */
     Admin admin();
 
@@ -133,11 +147,11 @@ public interface Client extends AutoCloseable {
     void close();
 
     /**
-     * Flushes and closes the producers.
-     * Then closes the consumers, the connections and the client thread. A callback that still blocks is interrupted,
-     * and delays the return by 4 seconds at most. Members of a group get up to 5 more seconds to leave it.
-     * Idempotent. Must not be called from a callback. The default method,
-     * which serves other implementations, calls {@link #close()}.
+     * Closes the listeners, whose running handlers get up to the timeout to finish. Then flushes and closes the
+     * producers. Then closes the consumers, the connections and the client thread. A callback that still blocks is
+     * interrupted, and delays the return by 4 seconds at most. Members of a group get up to 5 more seconds to leave it.
+     * Idempotent. Must not be called from a callback. The default method, which serves other implementations, calls
+     * {@link #close()}.
      *
      * @param timeout the time after which incomplete sends fail with {@link ClientClosedException}; zero or more
      */

@@ -87,6 +87,16 @@ public final class ConsumedRecord {
         return headers;
     }
 
+    /** Returns the value of the last header with this key, or null if there is no such header or it has no value. */
+    public byte @Nullable [] header(String headerKey) {
+        for (int i = headers.size() - 1; i >= 0; i--) {
+            if (headers.get(i).key().equals(headerKey)) {
+                return headers.get(i).value();
+            }
+        }
+        return null;
+    }
+
     @Override
     public String toString() {
         return "ConsumedRecord[" + position + ", timestamp=" + timestamp + "]";

@@ -85,6 +85,18 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
+     * Encodes a value and sends it.
+     *
+     * @param key is encoded as UTF-8; may be null
+     * @param value null sends a tombstone
+     * @return as {@link #send(String, byte[], byte[])}, which also lists the exceptions
+     * @throws IllegalArgumentException if the topic's codec cannot encode the value
+     */
+    default <T> CompletableFuture<RecordPosition> send(Topic<T> topic, @Nullable String key, @Nullable T value) {
+        return send(topic.record(key, value));
+    }
+
+    /**
      * Sends a record to the partition selected by the murmur2 hash of its key, as Kafka's producer does. Records
      * without a key go round-robin to the partitions that have a leader. Under a backlog, a turn lasts for a batch, and
      * a partition that lags far behind is skipped. A {@link Partitioner} replaces both rules.

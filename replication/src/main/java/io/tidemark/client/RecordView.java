@@ -1,6 +1,8 @@
 package io.tidemark.client;
 
 import io.tidemark.log.HeaderCursor;
+import java.util.ArrayList;
+import java.util.List;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +65,32 @@ public interface RecordView {
     /** Returns a copy of the value, or null if there is none. */
     default byte @Nullable [] value() {
         return copy(valueIndex(), valueLength());
+    }
+
+    /** Like {@link ConsumedRecord#header}. Returns a copy, and moves the cursor of {@link #headers()}. */
+    default byte @Nullable [] header(String headerKey) {
+        byte[] last = null;
+        final HeaderCursor cursor = headers();
+        while (cursor.next()) {
+            if (cursor.key().equals(headerKey)) {
+                last = cursor.value();
+            }
+        }
+        return last;
+    }
+
+    /** Returns a copy of the whole record, which stays valid after the handler has returned. */
+    default ConsumedRecord toRecord() {
+        List<RecordHeader> copies = List.of();
+        if (headersCount() > 0) {
+            copies = new ArrayList<>();
+            final HeaderCursor cursor = headers();
+            while (cursor.next()) {
+                copies.add(new RecordHeader(cursor.key(), cursor.value()));
+            }
+        }
+        return new ConsumedRecord(
+                new RecordPosition(topic(), partition(), offset()), leaderEpoch(), timestamp(), key(), value(), copies);
     }
 
     private byte @Nullable [] copy(int index, int length) {

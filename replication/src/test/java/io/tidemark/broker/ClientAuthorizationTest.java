@@ -12,10 +12,13 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.Listener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.Principal;
 import io.tidemark.security.Right;
@@ -262,5 +265,27 @@ class ClientAuthorizationTest {
                 AuthorizationException.class, thrown instanceof CompletionException ? thrown.getCause() : thrown);
         assertTrue(denial.getMessage().contains("principal=alice, right=" + expected), denial.getMessage());
         assertFalse(denial.outcomeUnknown());
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldKeepAListenersRecordUntilItMayStoreTheDeadLetter() throws IOException {
+        String rules = "alice read topic orders\nalice read group g\nalice write transaction g-*";
+        start(rules);
+        trusted.admin().createTopic("dead", 1, 1);
+        trusted.producer().send("orders", null, new byte[1]).join();
+        Listener listener = alice.listen(Topic.of("orders", ValueCodec.bytes()), "g")
+                .attempts(1, Duration.ZERO)
+                .deadLetters("dead")
+                .transactional()
+                .start(message -> {
+                    throw new IOException("no bank");
+                });
+        assertInstanceOf(
+                AuthorizationException.class, ListenerCase.awaitStuck(listener).error());
+
+        reload(rules, "alice write topic dead");
+        Cluster.await("the dead letter", () -> listener.status().deadLetters() == 1);
+        assertEquals(1, ListenerCase.read(trusted, "dead").size());
     }
 }

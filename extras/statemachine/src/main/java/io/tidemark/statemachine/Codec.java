@@ -1,12 +1,11 @@
 package io.tidemark.statemachine;
 
+import io.tidemark.client.ValueCodec;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.Objects;
 
 /**
- * Converts commands or results to bytes and back. Must be thread-safe, and must decode what earlier versions of the
- * application encoded. It is never given null.
+ * Converts commands or results to bytes and back. It adds nothing to {@link ValueCodec}, so one codec can serve state
+ * machines and topics.
  *
  * <pre>{@code
  * Codec<Order> orders = Codec.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, Order.class));
@@ -14,38 +13,26 @@ import java.util.Objects;
  *
  * @param <T> the type of values
  */
-public interface Codec<T> {
-    /** Returns the bytes of a value, in an array that the codec does not change afterwards. */
+public interface Codec<T> extends ValueCodec<T> {
+    @Override
     byte[] encode(T value) throws IOException;
 
-    /** Returns the value that {@link #encode} turned into these bytes. Must not change the array. */
+    @Override
     T decode(byte[] bytes) throws IOException;
 
     /** Returns a codec made of two functions. */
     static <T> Codec<T> of(Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
-        Objects.requireNonNull(encoder, "encoder");
-        Objects.requireNonNull(decoder, "decoder");
-        return new Codec<>() {
-            @Override
-            public byte[] encode(T value) throws IOException {
-                return encoder.convert(value);
-            }
-
-            @Override
-            public T decode(byte[] bytes) throws IOException {
-                return decoder.convert(bytes);
-            }
-        };
+        return new WrappedCodec<>(ValueCodec.of(encoder, decoder));
     }
 
     /** Returns the codec that copies arrays. */
     static Codec<byte[]> bytes() {
-        return of(byte[]::clone, byte[]::clone);
+        return new WrappedCodec<>(ValueCodec.bytes());
     }
 
     /** Returns the codec for text in UTF-8. */
     static Codec<String> utf8() {
-        return of(text -> text.getBytes(StandardCharsets.UTF_8), bytes -> new String(bytes, StandardCharsets.UTF_8));
+        return new WrappedCodec<>(ValueCodec.utf8());
     }
 
     /**
@@ -55,8 +42,8 @@ public interface Codec<T> {
      * @param <B> the type of the output
      */
     @FunctionalInterface
-    interface Conversion<A, B> {
-        /** Converts a value. */
+    interface Conversion<A, B> extends ValueCodec.Conversion<A, B> {
+        @Override
         B convert(A value) throws IOException;
     }
 }

@@ -6,6 +6,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.metrics.Metric;
 import io.tidemark.statemachine.core.Records;
 import io.tidemark.wire.ErrorCode;
@@ -331,6 +332,11 @@ public final class Replicated<C, R> implements AutoCloseable {
             return start(machine, Codec.bytes(), Codec.bytes());
         }
 
+        /** Like {@link #start(StateMachine, ValueCodec, ValueCodec)}. */
+        public <C, R> Replicated<C, R> start(StateMachine<C, R> machine, Codec<C> commands, Codec<R> results) {
+            return start(machine, (ValueCodec<C>) commands, (ValueCodec<R>) results);
+        }
+
         /**
          * Starts a host and returns at once, so hosts can start in any order. In the background, it creates the topics,
          * restores the newest snapshot and replays the log. If an existing topic has unsafe settings, the host stops.
@@ -338,7 +344,8 @@ public final class Replicated<C, R> implements AutoCloseable {
          * @param machine a machine that no other host uses, and that is empty unless it is persistent
          * @throws IllegalArgumentException if the name does not make valid topic names
          */
-        public <C, R> Replicated<C, R> start(StateMachine<C, R> machine, Codec<C> commands, Codec<R> results) {
+        public <C, R> Replicated<C, R> start(
+                StateMachine<C, R> machine, ValueCodec<C> commands, ValueCodec<R> results) {
             final TypedMachine<C, R> typed = new TypedMachine<>(machine, commands, results);
             final boolean isLocal = broker != null && broker.coordination().startsWith("local:");
             final Settings settings = new Settings(

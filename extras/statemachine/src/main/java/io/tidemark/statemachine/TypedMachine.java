@@ -1,5 +1,6 @@
 package io.tidemark.statemachine;
 
+import io.tidemark.client.ValueCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -11,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 /** Presents the application's machine, with its codecs, as a machine of bytes. */
 final class TypedMachine<C, R> implements PersistentStateMachine<byte[], byte[]> {
     private final StateMachine<C, R> machine;
-    private final Codec<C> commands;
-    private final Codec<R> results;
+    private final ValueCodec<C> commands;
+    private final ValueCodec<R> results;
 
     private final AtomicBoolean busy = new AtomicBoolean();
 
     // Apply thread only.
     private long changes;
 
-    TypedMachine(StateMachine<C, R> machine, Codec<C> commands, Codec<R> results) {
+    TypedMachine(StateMachine<C, R> machine, ValueCodec<C> commands, ValueCodec<R> results) {
         this.machine = Objects.requireNonNull(machine, "machine");
         this.commands = Objects.requireNonNull(commands, "commands");
         this.results = Objects.requireNonNull(results, "results");

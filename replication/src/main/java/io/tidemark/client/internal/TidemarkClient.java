@@ -8,9 +8,12 @@ import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.Topic;
 import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.agent.BrokerDiscovery;
 import io.tidemark.client.internal.agent.ClientAgent;
@@ -19,6 +22,7 @@ import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.MetadataCall;
 import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.client.internal.consumer.Consumers;
+import io.tidemark.client.internal.listener.Listeners;
 import io.tidemark.client.internal.producer.HostMemory;
 import io.tidemark.client.internal.producer.Producers;
 import io.tidemark.log.thread.Headroom;
@@ -52,6 +56,7 @@ public final class TidemarkClient implements Client {
     private final Consumers consumers;
     private final ClientThread thread;
     private final ClientAdmin admin;
+    private final Listeners listeners;
 
     /** Starts the client thread. */
     private TidemarkClient(ClientAgent agent, ClientConfig config) {
@@ -61,6 +66,7 @@ public final class TidemarkClient implements Client {
         agent.add(compression);
         this.producers = new Producers(agent, compression);
         this.consumers = new Consumers(agent, config.prefetchBytes());
+        this.listeners = new Listeners(this, agent, config.prefetchBytes());
         this.thread = ClientThread.start(agent);
         this.admin = new ClientAdmin(agent.started().join());
     }
@@ -168,6 +174,16 @@ public final class TidemarkClient implements Client {
     }
 
     @Override
+    public <T> Listener.Builder<T> listen(Topic<T> topic, String group) {
+        return listeners.builder(topic, group);
+    }
+
+    @Override
+    public List<ListenerStatus> listeners() {
+        return listeners.statuses();
+    }
+
+    @Override
     public Admin admin() {
         return admin;
     }
@@ -210,19 +226,23 @@ public final class TidemarkClient implements Client {
         try {
             if (timeoutNs > 0) {
                 drain(List.of(this), timeoutNs);
+            } else {
+                listeners.beginClose(0);
             }
         } finally {
             thread.stop();
         }
     }
 
-    /** Closes the producers and then the consumers of several clients, within one default close timeout. */
+    /** Closes the listeners, producers and consumers of several clients, with the default close timeout. */
     public static void drain(List<TidemarkClient> clients) {
         drain(clients, CLOSE_TIMEOUT.toNanos());
     }
 
     /** An earlier interrupt, as in a task that is shutting down, must not discard records. A new one ends the wait. */
     private static void drain(List<TidemarkClient> clients, long timeoutNs) {
+        clients.forEach(client -> client.listeners.beginClose(timeoutNs));
+        clients.forEach(client -> client.listeners.awaitClosed(timeoutNs));
         final CompletableFuture<?> all = CompletableFuture.allOf(clients.stream()
                 .filter(client -> !client.agent.isOwnThread() && !client.agent.isStopping() && !client.isFailed())
                 .map(client -> client.producers.drain().thenCompose(flushed -> client.consumers.drain()))

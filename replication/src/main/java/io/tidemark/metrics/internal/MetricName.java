@@ -78,7 +78,7 @@ public enum MetricName {
     GROUPS_UNSAMPLED(GAUGE, "Groups without series because the sample is at its memory limit"),
     GROUP_MEMBERS(GAUGE, "Members of the group", "group"),
     GROUP_COMMITTED_OFFSET(GAUGE, "The group's committed offset", "group", "topic", "partition"),
-    GROUP_LAG_RECORDS(GAUGE, "The high watermark minus the group's committed offset", "group", "topic", "partition"),
+    GROUP_LAG_RECORDS(GAUGE, "Offsets from the group's position to the last record", "group", "topic", "partition"),
     TRANSACTION_AGE_MAX_SECONDS(
             GAUGE, "The age of the oldest open transaction in the partitions that the broker leads"),
 
@@ -113,7 +113,13 @@ public enum MetricName {
     CONSUMER_PREFETCH_DISCARDS(
             COUNTER, "Replies that were discarded or evicted for lack of memory, to be fetched again"),
     CONSUMER_LAG_RECORDS(
-            GAUGE, "The high watermark in the last reply minus the position", "group", "topic", "partition");
+            GAUGE, "The high watermark in the last reply minus the position", "group", "topic", "partition"),
+    LISTENER_RECORDS_HANDLED(COUNTER, "Records whose handler has returned", "group", "topic"),
+    LISTENER_FAILURES(COUNTER, "Failed attempts to handle a record or to store its dead letter", "group", "topic"),
+    LISTENER_DEAD_LETTERS(COUNTER, "Dead letters stored", "group", "topic"),
+    LISTENER_BUFFER_USED_BYTES(GAUGE, "Memory of the records that wait for their handler", "group", "topic"),
+    LISTENER_STUCK(GAUGE, "1 if the listener is stuck or has failed", "group", "topic"),
+    LISTENER_STUCK_OFFSET(GAUGE, "The offset of a record at which a partition is stuck", "group", "topic", "partition");
 
     private final String key = name().toLowerCase(Locale.ROOT).replace('_', '.');
     private final Metric.Type type;

@@ -2,10 +2,8 @@ package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.RecordHandler;
-import io.tidemark.client.RecordHeader;
-import io.tidemark.client.RecordPosition;
 import io.tidemark.client.RecordView;
-import io.tidemark.log.HeaderCursor;
+import io.tidemark.client.internal.agent.RecordSizes;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,9 +14,6 @@ final class RecordList implements RecordHandler {
 
     /** The lists of many consumers share four times the client's prefetch limit, but each may have this much. */
     private static final int BYTES_MIN = 256 * 1024;
-
-    /** An estimate of the heap that a record or header takes besides its data. */
-    private static final int OBJECT_BYTES = 100;
 
     private final List<ConsumedRecord> records = new ArrayList<>();
     private final ChunkQueue chunks;
@@ -36,33 +31,12 @@ final class RecordList implements RecordHandler {
 
     @Override
     public void onRecord(RecordView record) {
-        final List<RecordHeader> headers = headersOf(record);
-        bytes += (long) OBJECT_BYTES + record.keyLength() + record.valueLength();
+        final ConsumedRecord copy = record.toRecord();
+        bytes += RecordSizes.of(copy);
         if (bytes >= bytesMax) {
             chunks.stopDelivery();
         }
         // Last, so that the record is in the list only if this method returns.
-        records.add(new ConsumedRecord(
-                new RecordPosition(record.topic(), record.partition(), record.offset()),
-                record.leaderEpoch(),
-                record.timestamp(),
-                record.key(),
-                record.value(),
-                headers));
-    }
-
-    private List<RecordHeader> headersOf(RecordView record) {
-        if (record.headersCount() == 0) {
-            return List.of();
-        }
-        final List<RecordHeader> headers = new ArrayList<>();
-        final HeaderCursor cursor = record.headers();
-        while (cursor.next()) {
-            final String key = cursor.key();
-            final byte[] value = cursor.value();
-            bytes += (long) OBJECT_BYTES + key.length() + (value == null ? 0 : value.length);
-            headers.add(new RecordHeader(key, value));
-        }
-        return headers;
+        records.add(copy);
     }
 }

@@ -165,7 +165,7 @@ class ProducerOnBrokerTest {
             assertThrows(UnknownTopicException.class, () -> admin.describeTopic(name));
             assertThrows(RuntimeException.class, () -> admin.createTopic(name, 1, 1));
         }
-        assertThrows(NullPointerException.class, () -> producer.send(null, null, null));
+        assertThrows(NullPointerException.class, () -> producer.send((String) null, null, null));
         assertThrows(NullPointerException.class, () -> producer.close(null));
         assertThrows(NullPointerException.class, () -> ProducerConfig.builder().acks(null));
         assertThrows(NullPointerException.class, () -> admin.deleteTopic(null));

@@ -1,0 +1,93 @@
+package io.tidemark.client;
+
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
+
+/**
+ * A member of a consumer group that passes each record of a topic to a handler: at least once, and in order within a
+ * partition. It commits an offset only after the handler has returned, or the record's dead letter is stored.
+ *
+ * <pre>{@code
+ * Listener billing = client.listen(orders, "billing")
+ *         .workers(3)
+ *         .attempts(3, Duration.ofMillis(100))
+ *         .deadLetters("orders.dead")
+ *         .start(message -> bill(message.value()));
+ * }</pre>
+ *
+ * <p>A listener keeps the JVM alive until it or its client is closed. Thread-safe.
+ */
+public interface Listener extends AutoCloseable {
+    /** Returns a snapshot of the state. Never blocks. */
+    ListenerStatus status();
+
+    /**
+     * Lets running handlers finish within the {@linkplain Builder#stopTimeout stop timeout}, commits, and leaves the
+     * group. Idempotent. If a handler calls it, it returns at once, and the listener closes after that handler.
+     */
+    @Override
+    void close();
+
+    /**
+     * Configures a listener; see {@link Client#listen}. Each method throws {@link IllegalArgumentException} for a value
+     * outside its range. Not thread-safe.
+     *
+     * @param <T> the type of values
+     */
+    interface Builder<T> {
+        /** The default number of attempts: 5. */
+        int DEFAULT_ATTEMPTS = 5;
+
+        /** The default pause after the first attempt: 200 ms. */
+        Duration DEFAULT_BACKOFF = Duration.ofMillis(200);
+
+        /** Sets how many partitions are handled at the same time: 1 to 10,000, default 1. */
+        Builder<T> workers(int count);
+
+        /**
+         * Sets how often a record is tried before it becomes a dead letter. Without dead letters, it then counts as
+         * stuck, and the attempts continue.
+         *
+         * @param count 1 or more
+         * @param backoff the pause after the first attempt. It doubles with each further one, up to 30 s. Only the
+         *     record's partition waits
+         */
+        Builder<T> attempts(int count, Duration backoff);
+
+        /**
+         * Sends a record to this topic as a {@link DeadLetter} after its last attempt, or at once if it cannot be
+         * decoded. The listener creates the topic when it first needs it. By default no record is ever skipped.
+         */
+        Builder<T> deadLetters(String topic);
+
+        /**
+         * Commits each offset in one transaction with the record's dead letter, or with what its handler has passed
+         * to {@link Message#send}. Readers of committed records then see these exactly once.
+         */
+        Builder<T> transactional();
+
+        /** Runs the handlers on this executor, which the listener does not shut down. Default: threads of its own. */
+        Builder<T> executor(Executor executor);
+
+        /**
+         * Sets how long a close or a rebalance waits for running handlers: up to an hour, default 30 s. The listener
+         * then interrupts them, and their records are delivered again.
+         */
+        Builder<T> stopTimeout(Duration timeout);
+
+        /**
+         * Changes the settings of the listener's consumer, which by default reads committed records. The listener
+         * overrides the group id and automatic commits.
+         */
+        Builder<T> consumer(UnaryOperator<ConsumerConfig.Builder> change);
+
+        /**
+         * Starts the listener, and returns at once. If the topic does not exist, the listener waits for it.
+         *
+         * @return the listener; closing the client closes it
+         * @throws ClientClosedException if the client is closed
+         */
+        Listener start(MessageHandler<T> handler);
+    }
+}

@@ -1,0 +1,46 @@
+package io.tidemark.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A record that a {@link Listener} has decoded for its handler.
+ *
+ * @param <T> the type of the value
+ */
+public interface Message<T> {
+    /** Returns the decoded value, or null for a tombstone. */
+    @Nullable
+    T value();
+
+    /** Returns the record with its position, headers and bytes. Do not change its arrays. */
+    ConsumedRecord record();
+
+    /** Returns 1 for the first attempt at this record, and one more for each retry in this listener. */
+    int attempt();
+
+    /** Returns whether the listener stores what {@link #send} is given in one transaction with the offset. */
+    boolean isTransactional();
+
+    /** Returns the key as UTF-8 text, or null if there is none. */
+    default @Nullable String key() {
+        final byte[] key = record().key();
+        return key == null ? null : new String(key, UTF_8);
+    }
+
+    /** Like {@link #send(ProducerRecord)}, for {@link Topic#record}. */
+    default <V> void send(Topic<V> topic, @Nullable String key, @Nullable V value) {
+        send(topic.record(key, value));
+    }
+
+    /**
+     * Has the listener send a record once the handler has returned. If the handler throws, the record is dropped. The
+     * offset of this message is committed only after the record is stored, or with it in {@linkplain
+     * Listener.Builder#transactional() one transaction}.
+     *
+     * @param record is not copied, so do not change its arrays or headers afterwards
+     * @throws IllegalStateException if the handler has returned, or has sent more than 16 MiB for this message
+     */
+    void send(ProducerRecord record);
+}

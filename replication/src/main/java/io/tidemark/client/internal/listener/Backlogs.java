@@ -1,0 +1,281 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.Consumer;
+import io.tidemark.client.GroupPositions;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.RecordHandler;
+import io.tidemark.client.RecordView;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.log.TopicPartition;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The backlogs of a listener. Gives them turns, and keeps their memory within the listener's share. Only the
+ * dispatcher's thread uses it, except where noted.
+ */
+final class Backlogs implements RecordHandler {
+    /** After this long, a turn ends with its current record, so that other partitions get the worker. */
+    static final long SLICE_NS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** A record that was dropped is normally fetched again within this time. */
+    private static final long REFETCH_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final long PARTITION_BYTES_MIN = 64 * 1024;
+    private static final long PARTITION_BYTES_MAX = 4 * 1024 * 1024;
+
+    /** Leaves a record with the consumer, which delivers it again. */
+    static final class FullException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        FullException() {
+            super(null, null, false, false);
+        }
+    }
+
+    private final Turn.Context context;
+    private final ListenerSettings settings;
+    private final Executor executor;
+    private final ListenerReport report;
+
+    /** Also has revoked partitions, whose abandoned turn must end before they get another. Any thread may read it. */
+    private final Map<Integer, Backlog> known = new ConcurrentHashMap<>();
+
+    /** Any thread may read it. */
+    private volatile List<Backlog> assigned = List.of();
+
+    private @Nullable Consumer consumer;
+    private @Nullable Backlog last;
+    private int next;
+    private long usedBytes;
+    private long shareBytes;
+    private long partitionBytes;
+
+    /** The partitions that have a turn or are ready for one. */
+    private int busy;
+
+    Backlogs(Turn.Context context, Executor executor, ListenerReport report) {
+        this.context = context;
+        this.settings = context.settings();
+        this.executor = executor;
+        this.report = report;
+    }
+
+    /** Thread-safe. */
+    List<Backlog> assigned() {
+        return assigned;
+    }
+
+    /** Returns whether this thread runs a handler of the listener. Thread-safe. */
+    boolean isWorker(Thread thread) {
+        return turns().anyMatch(turn -> turn.isRunBy(thread));
+    }
+
+    private Stream<Turn> turns() {
+        return known.values().stream().map(Backlog::turn).filter(Objects::nonNull);
+    }
+
+    void assign(Consumer owner, Collection<TopicPartition> partitions) {
+        owner.resume(partitions);
+        consumer = owner;
+        assigned = partitions.stream()
+                .map(name -> known.computeIfAbsent(name.partition(), number -> new Backlog(name, settings)))
+                .toList();
+        assigned.forEach(Backlog::onAssigned);
+        final Set<Backlog> kept = new HashSet<>(assigned);
+        known.values().removeIf(backlog -> backlog.turn() == null && !kept.contains(backlog));
+    }
+
+    /** Stops the turns after their current records. Returns whether all have ended. */
+    boolean cancelTurns() {
+        turns().forEach(Turn::cancel);
+        return turns().allMatch(turn -> turn.hasEnded() || turn.isAbandoned());
+    }
+
+    /** Drops the records, and abandons the turns that have not ended. Returns the number of interrupted handlers. */
+    int revoke() {
+        int interrupted = 0;
+        for (Backlog backlog : known.values()) {
+            final Turn turn = backlog.turn();
+            interrupted += turn != null && turn.abandon() ? 1 : 0;
+            backlog.clear();
+        }
+        assigned = List.of();
+        last = null;
+        usedBytes = 0;
+        return interrupted;
+    }
+
+    Backlog get(int partition) {
+        return Objects.requireNonNull(known.get(partition));
+    }
+
+    @Override
+    public void onRecord(RecordView record) {
+        if (isFull()) {
+            throw new FullException();
+        }
+        Backlog backlog = last;
+        if (backlog == null || backlog.name().partition() != record.partition()) {
+            backlog = get(record.partition());
+            last = backlog;
+        }
+        final boolean wasEmpty = backlog.isEmpty();
+        usedBytes += backlog.add(record.toRecord());
+        busy += wasEmpty && backlog.turn() == null ? 1 : 0;
+        if (isFull()) {
+            // Ends the poll. A pause would let the consumer discard what it has fetched.
+            Objects.requireNonNull(consumer).wakeup();
+        } else if (backlog.bytes() >= partitionBytes || usedBytes >= shareBytes) {
+            backlog.pause(Objects.requireNonNull(consumer), true);
+        }
+    }
+
+    @Override
+    public void onMarker(String topic, int partition, long offset) {
+        get(partition).onMarker();
+    }
+
+    /** A worker that would be idle may have one record above the share, so that large records stop no other worker. */
+    boolean isFull() {
+        return usedBytes >= shareBytes && busy >= settings.workers();
+    }
+
+    /**
+     * Applies the turns that have ended.
+     *
+     * @throws Outputs.UnknownOutcomeException if only the group's offsets can tell where a partition continues
+     */
+    void endTurns(long nowNs) {
+        for (Backlog backlog : known.values()) {
+            final Turn turn = backlog.turn();
+            if (turn != null && turn.hasEnded()) {
+                backlog.endTurn(turn, report, nowNs);
+                final Throwable failure = turn.isAbandoned() ? null : turn.sendFailure();
+                if (failure instanceof Outputs.UnknownOutcomeException unknown) {
+                    throw unknown;
+                } else if (failure instanceof Error error && settings.isTransactional()) {
+                    // The error may have followed the commit.
+                    throw new Outputs.UnknownOutcomeException(error);
+                }
+            } else if (turn != null && nowNs - backlog.turnStartNs() >= SLICE_NS) {
+                turn.stop();
+            }
+        }
+    }
+
+    /** Gives the free workers to the ready partitions in rotation. */
+    void startTurns(long nowNs) {
+        int free = settings.workers();
+        for (Backlog backlog : known.values()) {
+            final Turn turn = backlog.turn();
+            free -= turn != null && turn.needsWorker() ? 1 : 0;
+        }
+        final List<Backlog> all = assigned;
+        final int first = next;
+        GroupPositions positions = null;
+        for (int i = 0; i < all.size() && free > 0; i++) {
+            final int index = (first + i) % all.size();
+            final Backlog backlog = all.get(index);
+            if (backlog.isReady(nowNs)) {
+                if (positions == null && settings.isTransactional()) {
+                    positions = Objects.requireNonNull(consumer).groupPositions();
+                }
+                submit(backlog.beginTurn(context, positions, nowNs));
+                next = index + 1;
+                free--;
+            }
+        }
+    }
+
+    private void submit(Turn turn) {
+        try {
+            executor.execute(turn);
+        } catch (RuntimeException | Error e) {
+            turn.reject(e);
+        }
+    }
+
+    /** Pauses and resumes partitions for the next poll. Returns how long that poll may wait. */
+    long limit(long bytesMax, long nowNs) {
+        final List<Backlog> all = assigned;
+        shareBytes = bytesMax;
+        // Each worker can have a full backlog, and there is still room for the records of other partitions.
+        final int parts = Math.min(all.size(), settings.workers()) + 1;
+        partitionBytes = Math.max(PARTITION_BYTES_MIN, Math.min(PARTITION_BYTES_MAX, shareBytes / parts));
+        final boolean evicts = usedBytes >= shareBytes;
+        long waitNs = Deadlines.FOREVER_NS;
+        usedBytes = 0;
+        busy = 0;
+        for (Backlog backlog : all) {
+            if (evicts) {
+                backlog.evict(Objects.requireNonNull(consumer), nowNs);
+            }
+            usedBytes += backlog.bytes();
+            final Retry retry = backlog.retry();
+            if (backlog.turn() != null || backlog.isReady(nowNs)) {
+                busy++;
+                waitNs = Math.min(waitNs, SLICE_NS);
+            } else if (retry != null && backlog.isBackingOff(nowNs)) {
+                waitNs = Math.min(waitNs, Deadlines.left(nowNs, retry.dueNs()));
+            } else if (retry != null) {
+                forgetPassedRetry(backlog, retry, nowNs);
+            }
+        }
+        // Above the share, only an empty backlog gets a record.
+        final long limitBytes = usedBytes >= shareBytes && !isFull() ? 2 : partitionBytes;
+        for (Backlog backlog : all) {
+            backlog.limit(Objects.requireNonNull(consumer), limitBytes, nowNs);
+        }
+        report.usedBytes(usedBytes);
+        return waitNs;
+    }
+
+    /** The record of an empty backlog's retry may have been deleted, or finished by another member. */
+    private void forgetPassedRetry(Backlog backlog, Retry retry, long nowNs) {
+        if (Deadlines.passed(nowNs, retry.dueNs() + REFETCH_NS)) {
+            final OffsetAndMetadata position =
+                    Objects.requireNonNull(consumer).groupPositions().offsets().get(backlog.name());
+            if (position != null) {
+                backlog.forgetRetryUnlessAt(position.offset());
+            }
+        }
+    }
+
+    /** Returns whether a turn has ended, or a free worker has work, so that the dispatcher must not wait. */
+    boolean needsStep(long nowNs) {
+        int free = settings.workers();
+        boolean hasReady = false;
+        for (Backlog backlog : known.values()) {
+            final Turn turn = backlog.turn();
+            if (turn != null && turn.hasEnded()) {
+                return true;
+            }
+            free -= turn != null && turn.needsWorker() ? 1 : 0;
+            hasReady |= backlog.isReady(nowNs);
+        }
+        return hasReady && free > 0;
+    }
+
+    /** Returns the offsets to commit, given the consumer's positions. */
+    Map<TopicPartition, OffsetAndMetadata> committable(Map<TopicPartition, OffsetAndMetadata> positions) {
+        final Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        for (Backlog backlog : assigned) {
+            final OffsetAndMetadata position = positions.get(backlog.name());
+            if (position != null) {
+                offsets.put(backlog.name(), backlog.committable(position));
+            }
+        }
+        return offsets;
+    }
+}

@@ -1,0 +1,108 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.log.thread.Runner;
+import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.text.LogText;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The threads of one listener, from its start to its close. Thread-safe. */
+final class ClientListener implements Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+
+    /** After its handlers, a listener needs at most this long to commit, leave and close its producers. */
+    private static final long LEAVE_NS = TimeUnit.SECONDS.toNanos(15);
+
+    private final Listeners owner;
+    private final ListenerSettings settings;
+    private final ListenerReport report;
+    private final Dispatcher dispatcher;
+    private final Workers ownWorkers;
+    private final Thread thread;
+    private volatile boolean isClosed;
+
+    ClientListener(Listeners owner, ListenerSettings settings, Handling<?> handling) {
+        this.owner = owner;
+        this.settings = settings;
+        this.report = new ListenerReport(settings, owner.clock().nanoTime());
+        final String name = "tidemark-listener-" + LogText.escape(settings.group());
+        this.ownWorkers = new Workers(name + "-worker", settings.workers());
+        this.dispatcher = new Dispatcher(
+                owner, settings, handling, Objects.requireNonNullElse(settings.executor(), ownWorkers), report);
+        final Runner runner = new Runner(name);
+        this.thread = runner.newThread(() -> dispatcher.run(runner), () -> cleanUp(runner.failure()));
+        thread.setDaemon(false);
+    }
+
+    void start() {
+        try {
+            thread.start();
+        } catch (RuntimeException | Error e) {
+            isClosed = true;
+            cleanUp(null);
+            throw e;
+        }
+    }
+
+    private void cleanUp(@Nullable Throwable failure) {
+        try {
+            dispatcher.cleanUp();
+        } finally {
+            ownWorkers.close();
+            report.onEnded(isClosed ? null : failure);
+            if (isClosed) {
+                owner.remove(this);
+            }
+        }
+    }
+
+    @Override
+    public ListenerStatus status() {
+        return report.status(dispatcher.backlogs().assigned(), owner.clock().nanoTime());
+    }
+
+    void addMetrics(SnapshotBuilder snapshot) {
+        report.addMetrics(snapshot, status());
+    }
+
+    @Override
+    public void close() {
+        beginClose(Deadlines.FOREVER_NS);
+        awaitClosed(Deadlines.after(owner.clock().nanoTime(), settings.stopTimeoutNs() + LEAVE_NS));
+    }
+
+    /** Gives the running handlers this long, but no more than the stop timeout. */
+    void beginClose(long timeoutNs) {
+        isClosed = true;
+        dispatcher.beginClose(Math.min(timeoutNs, settings.stopTimeoutNs()));
+    }
+
+    /** Returns at once on a thread that the close waits for. Keeps the interrupt status. */
+    void awaitClosed(long deadlineNs) {
+        final Thread caller = Thread.currentThread();
+        if (caller == thread || owner.isClientThread() || dispatcher.backlogs().isWorker(caller)) {
+            return;
+        }
+        // An earlier interrupt, as in a task that is shutting down, must not cost the commit. A new one ends the wait.
+        boolean isInterrupted = Thread.interrupted();
+        try {
+            TimeUnit.NANOSECONDS.timedJoin(thread, Deadlines.left(owner.clock().nanoTime(), deadlineNs));
+        } catch (InterruptedException e) {
+            isInterrupted = true;
+        }
+        if (thread.isAlive()) {
+            LOG.warn("the listener has not closed yet, and continues in the background: {}", settings.describe());
+        } else {
+            owner.remove(this);
+        }
+        if (isInterrupted) {
+            caller.interrupt();
+        }
+    }
+}

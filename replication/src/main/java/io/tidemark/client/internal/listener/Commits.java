@@ -1,0 +1,87 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.Consumer;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.log.TopicPartition;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commits of a listener without transactions, of which one is in flight at a time. A transactional listener makes
+ * none, because a late one could overwrite the offset of a later transaction. Dispatcher's thread only.
+ */
+final class Commits {
+    private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final ListenerReport report;
+    private final Map<TopicPartition, OffsetAndMetadata> stored = new HashMap<>();
+    private @Nullable CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> inFlight;
+    private long dueNs;
+
+    Commits(ListenerReport report, long nowNs) {
+        this.report = report;
+        this.dueNs = nowNs;
+    }
+
+    /** Commits the changed offsets if that is due. Returns how long the next call can wait. */
+    long tick(Consumer consumer, Backlogs backlogs, long nowNs) {
+        if (!Deadlines.passed(nowNs, dueNs)) {
+            return Deadlines.left(nowNs, dueNs);
+        }
+        dueNs = nowNs + INTERVAL_NS;
+        if (inFlight == null || inFlight.isDone()) {
+            finish(nowNs);
+            start(consumer, backlogs);
+        }
+        return inFlight == null ? Deadlines.FOREVER_NS : INTERVAL_NS;
+    }
+
+    private void start(Consumer consumer, Backlogs backlogs) {
+        final Map<TopicPartition, OffsetAndMetadata> offsets =
+                backlogs.committable(consumer.groupPositions().offsets());
+        offsets.entrySet().removeIf(offset -> offset.getValue().equals(stored.get(offset.getKey())));
+        inFlight = offsets.isEmpty() ? null : consumer.commitAsync(offsets);
+    }
+
+    private void finish(long nowNs) {
+        try {
+            if (inFlight != null && inFlight.isDone()) {
+                stored.putAll(inFlight.join());
+                report.onCommitted(null, nowNs);
+            }
+        } catch (CompletionException e) {
+            // A commit that has timed out may still be stored.
+            stored.clear();
+            report.onCommitted(Objects.requireNonNullElse(e.getCause(), e), nowNs);
+        }
+    }
+
+    /** Commits before the partitions are revoked. Unlike {@link Consumer#commit()}, it ignores the turns' wakeups. */
+    void commitLast(Consumer consumer, Backlogs backlogs, NanoClock clock, long timeoutNs) {
+        stored.clear();
+        start(consumer, backlogs);
+        try {
+            if (inFlight != null) {
+                inFlight.get(timeoutNs, TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException | ExecutionException | TimeoutException e) {
+            report.onLastCommitFailed(Objects.requireNonNullElse(e.getCause(), e), clock.nanoTime());
+        }
+    }
+
+    /** Forgets the last assignment. */
+    void reset(long nowNs) {
+        stored.clear();
+        inFlight = null;
+        report.onCommitted(null, nowNs);
+    }
+}

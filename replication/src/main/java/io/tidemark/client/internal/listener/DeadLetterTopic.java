@@ -1,0 +1,116 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.Admin;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.DeadLetter;
+import io.tidemark.client.Listener;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.internal.agent.BatchLimit;
+import io.tidemark.client.internal.agent.RecordSizes;
+import io.tidemark.log.RecordHeaders;
+import io.tidemark.wire.ErrorCode;
+import java.util.Map;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes dead letters, and sees to it that their topic exists and accepts them. Thread-safe. */
+final class DeadLetterTopic {
+    private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+    private static final String SIZE_LIMIT = "max.message.bytes";
+    private static final int ERROR_LENGTH_MAX = 2000;
+    private static final int CAUSES_MAX = 5;
+
+    /** Covers the header of a batch, and the longest origin and error. */
+    private static final int MARGIN_BYTES = 16 * 1024;
+
+    private final Admin admin;
+    private final ListenerSettings settings;
+
+    /** 0 until the topic is known to exist. */
+    private volatile int partitions;
+
+    DeadLetterTopic(Admin admin, ListenerSettings settings) {
+        this.admin = admin;
+        this.settings = settings;
+    }
+
+    /** Returns the record to send. Blocks for the first dead letter, and after a failed one. */
+    ProducerRecord letterOf(ConsumedRecord record, Retry retry) {
+        final String name = Objects.requireNonNull(settings.deadLetters());
+        if (partitions == 0 || retry.outages() > 0) {
+            final TopicDescription topic = describeOrCreate(name, record);
+            if (Outputs.hasReason(retry.error(), ErrorCode.BATCH_TOO_LARGE) && retry.outages() > 0) {
+                raiseLimit(topic, RecordSizes.of(record) + MARGIN_BYTES);
+            }
+            partitions = topic.partitions().size();
+        }
+        // One partition keeps the dead letters of each original partition in order.
+        final ProducerRecord copy = new ProducerRecord(
+                        name, record.partition() % partitions, record.key(), record.value())
+                .withHeaders(record.headers());
+        final String error = describe(Objects.requireNonNull(retry.finalError()), room(record, copy));
+        return copy.withHeaders(new DeadLetter(
+                        record.topic(),
+                        record.partition(),
+                        record.offset(),
+                        record.timestamp(),
+                        settings.group(),
+                        retry.attempts(),
+                        error)
+                .toHeaders());
+    }
+
+    /** Returns how many characters of an error fit beside a record that is near a limit which no setting raises. */
+    private static int room(ConsumedRecord record, ProducerRecord copy) {
+        final long headerBytes = Objects.requireNonNull(copy.headers()).sizeInBytes();
+        final long freeBytes =
+                Math.min(RecordHeaders.BYTES_MAX - headerBytes, BatchLimit.HIGHEST_BYTES - RecordSizes.of(record));
+        // The origin takes less than 1 KiB, and a character at most 3 bytes.
+        return (int) Math.max(0, Math.min(ERROR_LENGTH_MAX, (freeBytes - 1024) / 3));
+    }
+
+    private static String describe(Throwable error, int lengthMax) {
+        final StringBuilder text = new StringBuilder();
+        Throwable next = error;
+        for (int depth = 0; next != null && depth < CAUSES_MAX; depth++, next = next.getCause()) {
+            final String part = (depth == 0 ? "" : "; caused by ") + next;
+            text.append(part, 0, Math.min(part.length(), lengthMax - text.length()));
+        }
+        return text.toString();
+    }
+
+    /** Looks first, so that a listener needs the right to create the topic only if it is missing. */
+    private TopicDescription describeOrCreate(String name, ConsumedRecord record) {
+        try {
+            return admin.describeTopic(name);
+        } catch (UnknownTopicException missing) {
+            admin.createTopic(NewTopic.builder(name)
+                    .partitions(1)
+                    .durability(admin.describeTopic(record.topic())
+                            .partitions()
+                            .get(0)
+                            .durability())
+                    .setting("cleanup.policy", "none")
+                    .setting(SIZE_LIMIT, Integer.toString(BatchLimit.HIGHEST_BYTES))
+                    .ifNotExists()
+                    .build());
+            return admin.describeTopic(name);
+        }
+    }
+
+    private void raiseLimit(TopicDescription topic, long bytes) {
+        if (Long.parseLong(topic.settings().getOrDefault(SIZE_LIMIT, "0")) < bytes) {
+            admin.alterTopic(topic.name(), Map.of(SIZE_LIMIT, Long.toString(bytes)));
+            LOG.warn(
+                    "the listener raised the size limit of its dead letter topic, so that a record fits: {},"
+                            + " deadLetters={}, max.message.bytes={}",
+                    settings.describe(),
+                    topic.name(),
+                    bytes);
+        }
+    }
+}

@@ -1,0 +1,241 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.MissedTombstonesException;
+import io.tidemark.client.OffsetOutOfRangeException;
+import io.tidemark.client.RecordsLostException;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.WakeupException;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.log.MissingCodecException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Runner;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The loop of a listener's own thread. It keeps polling while handlers run, so a slow handler does not end the
+ * membership. After an unexpected error, such as a lack of memory, it joins again and continues at the committed
+ * offsets. Only that thread uses this class, except where noted.
+ */
+final class Dispatcher implements ConsumerRebalanceListener {
+    private static final long POLL_MAX_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long LAST_COMMIT_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final long REJOIN_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Keeps a failure that every poll throws at once from using a whole processor. */
+    private static final long FAILURE_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final Listeners owner;
+    private final ListenerSettings settings;
+    private final NanoClock clock;
+    private final ListenerReport report;
+    private final Outputs outputs;
+    private final Backlogs backlogs;
+    private final Commits commits;
+    private volatile Consumer consumer;
+    private volatile @Nullable Thread thread;
+
+    /** Whether a turn that ends must wake the poll. Waking every poll would make the turns short. */
+    private volatile boolean isWaiting;
+
+    private volatile boolean isClosing;
+    private volatile long closeDeadlineNs;
+
+    Dispatcher(
+            Listeners owner,
+            ListenerSettings settings,
+            Handling<?> handling,
+            Executor executor,
+            ListenerReport report) {
+        this.owner = owner;
+        this.settings = settings;
+        this.clock = owner.clock();
+        this.report = report;
+        this.outputs = new Outputs(owner.client());
+        final DeadLetterTopic deadLetters = new DeadLetterTopic(owner.client().admin(), settings);
+        this.backlogs = new Backlogs(
+                new Turn.Context(settings, handling, outputs, deadLetters, this::signal), executor, report);
+        this.commits = new Commits(report, clock.nanoTime());
+        this.consumer = owner.client().consumer(settings.consumer());
+    }
+
+    /** Thread-safe. */
+    Backlogs backlogs() {
+        return backlogs;
+    }
+
+    /** Thread-safe. */
+    private void signal() {
+        if (isWaiting) {
+            consumer.wakeup();
+        }
+        LockSupport.unpark(thread);
+    }
+
+    /** Makes the loop end. Running handlers get this long, unless an earlier call gave them less. Thread-safe. */
+    synchronized void beginClose(long timeoutNs) {
+        final long deadlineNs = Deadlines.after(clock.nanoTime(), timeoutNs);
+        if (!isClosing || Deadlines.passed(closeDeadlineNs, deadlineNs)) {
+            closeDeadlineNs = deadlineNs;
+        }
+        isClosing = true;
+        consumer.wakeup();
+        LockSupport.unpark(thread);
+    }
+
+    /** Returns after a close, and throws if the client has ended. */
+    void run(Runner runner) {
+        thread = Thread.currentThread();
+        Throwable failure = null;
+        while (true) {
+            try {
+                if (failure != null) {
+                    rejoin(failure);
+                }
+                consumer.subscribe(List.of(settings.topic()), this);
+                while (!isClosing) {
+                    runner.step();
+                    step();
+                }
+                release(true);
+                return;
+            } catch (ClientClosedException e) {
+                throw e;
+            } catch (Throwable e) {
+                if (isClosing) {
+                    throw e;
+                }
+                failure = e;
+                Thread.interrupted();
+                LockSupport.parkNanos(REJOIN_PAUSE_NS);
+            }
+        }
+    }
+
+    /** Commits nothing, because the error may have left the backlogs inconsistent. */
+    private void rejoin(Throwable failure) {
+        report.onRejoin(failure, clock.nanoTime());
+        release(false);
+        consumer.closeWithoutCommit();
+        consumer = owner.client().consumer(settings.consumer());
+    }
+
+    private void step() {
+        final long nowNs = clock.nanoTime();
+        backlogs.endTurns(nowNs);
+        backlogs.startTurns(nowNs);
+        long waitNs = Math.min(POLL_MAX_NS, backlogs.limit(owner.shareBytes(), nowNs));
+        if (!settings.isTransactional()) {
+            waitNs = Math.min(waitNs, commits.tick(consumer, backlogs, nowNs));
+        }
+        final List<Backlog> assigned = backlogs.assigned();
+        // After a rebalance, the next step must first apply the limits.
+        if (poll(0) > 0 || assigned != backlogs.assigned()) {
+            return;
+        }
+        if (backlogs.isFull()) {
+            if (!backlogs.needsStep(nowNs)) {
+                LockSupport.parkNanos(waitNs);
+            }
+            return;
+        }
+        isWaiting = true;
+        try {
+            if (!backlogs.needsStep(nowNs) && !isClosing && poll(waitNs) < 0) {
+                LockSupport.parkNanos(FAILURE_PAUSE_NS);
+            }
+        } finally {
+            isWaiting = false;
+        }
+    }
+
+    /** Returns the number of records, or -1 after a failure. */
+    private int poll(long waitNs) {
+        // Only a close ends the loop.
+        Thread.interrupted();
+        try {
+            return consumer.poll(Duration.ofNanos(waitNs), backlogs);
+        } catch (WakeupException | Backlogs.FullException e) {
+            return 0;
+        } catch (ClientClosedException e) {
+            throw e;
+        } catch (OffsetOutOfRangeException e) {
+            halt(e.partition(), e);
+        } catch (RecordsLostException e) {
+            halt(e.partition(), e);
+        } catch (MissedTombstonesException e) {
+            halt(e.partition(), e);
+        } catch (TidemarkException | MissingCodecException e) {
+            report.onPollFailed(e, clock.nanoTime());
+        }
+        return -1;
+    }
+
+    private void halt(int partition, TidemarkException failure) {
+        final Backlog backlog = backlogs.get(partition);
+        backlog.onReadFailed(failure);
+        backlog.pause(consumer, true);
+        report.onHalted(backlog.name(), failure, clock.nanoTime());
+    }
+
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+        backlogs.assign(consumer, partitions);
+        backlogs.limit(owner.shareBytes(), clock.nanoTime());
+        report.isMember(true);
+    }
+
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+        release(true);
+        // Tells the consumer that its unfinished records were dropped. It would otherwise fail later transactions.
+        consumer.seekToCommitted();
+    }
+
+    @Override
+    public void onPartitionsLost(Collection<TopicPartition> partitions) {
+        release(false);
+        consumer.seekToCommitted();
+    }
+
+    /** Lets the running handlers finish, commits, and drops the backlogs. */
+    private void release(boolean mayCommit) {
+        report.isMember(false);
+        final long stopDeadlineNs = Deadlines.after(clock.nanoTime(), settings.stopTimeoutNs());
+        while (!backlogs.cancelTurns()) {
+            final long nowNs = clock.nanoTime();
+            if (Deadlines.passed(nowNs, stopDeadlineNs) || (isClosing && Deadlines.passed(nowNs, closeDeadlineNs))) {
+                break;
+            }
+            Thread.interrupted();
+            LockSupport.parkNanos(Backlogs.SLICE_NS);
+        }
+        try {
+            if (mayCommit) {
+                backlogs.endTurns(clock.nanoTime());
+            }
+            if (mayCommit && !settings.isTransactional()) {
+                commits.commitLast(consumer, backlogs, clock, LAST_COMMIT_NS);
+            }
+        } finally {
+            report.onInterrupted(backlogs.revoke(), clock.nanoTime());
+            commits.reset(clock.nanoTime());
+        }
+    }
+
+    /** Releases everything after {@link #run}. Can be repeated. */
+    void cleanUp() {
+        backlogs.revoke();
+        consumer.closeWithoutCommit();
+        outputs.close();
+    }
+}

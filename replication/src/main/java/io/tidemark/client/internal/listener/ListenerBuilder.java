@@ -1,0 +1,131 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
+import io.tidemark.client.Listener;
+import io.tidemark.client.MessageHandler;
+import io.tidemark.client.Topic;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.agent.TopicNames;
+import io.tidemark.text.LogText;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Checks and collects the settings of a listener. Not thread-safe. */
+final class ListenerBuilder<T> implements Listener.Builder<T> {
+    private static final int WORKERS_MAX = 10_000;
+    private static final Duration STOP_TIMEOUT_MAX = Duration.ofHours(1);
+    private static final int POLL_RECORDS = 2000;
+
+    /** What a rebalance may take besides the wait for handlers. */
+    private static final Duration REBALANCE_MARGIN = Duration.ofSeconds(30);
+
+    private final Listeners owner;
+    private final Topic<T> topic;
+    private final String group;
+    private int workers = 1;
+    private int attempts = DEFAULT_ATTEMPTS;
+    private Duration backoff = DEFAULT_BACKOFF;
+    private @Nullable String deadLetters;
+    private boolean isTransactional;
+    private @Nullable Executor executor;
+    private Duration stopTimeout = Duration.ofSeconds(30);
+    private ConsumerConfig consumer;
+
+    ListenerBuilder(Listeners owner, Topic<T> topic, String group) {
+        this.owner = owner;
+        this.topic = Objects.requireNonNull(topic, "topic");
+        this.group = Objects.requireNonNull(group, "group");
+        this.consumer = ConsumerConfig.builder()
+                .groupId(group)
+                .isolationLevel(IsolationLevel.READ_COMMITTED)
+                .maxPollRecords(POLL_RECORDS)
+                .build();
+    }
+
+    @Override
+    public Listener.Builder<T> workers(int count) {
+        require(count >= 1 && count <= WORKERS_MAX, "workers=" + count + ", allowed: 1 to " + WORKERS_MAX);
+        workers = count;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> attempts(int count, Duration firstBackoff) {
+        require(count >= 1, "attempts=" + count + ", allowed: 1 or more");
+        require(!firstBackoff.isNegative(), "backoff=" + firstBackoff + ", allowed: zero or more");
+        attempts = count;
+        backoff = firstBackoff;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> deadLetters(String name) {
+        require(TopicNames.isLegal(name), "deadLetters=" + LogText.escape(name) + ", allowed: a valid topic name");
+        require(!name.equals(topic.name()), "deadLetters=" + name + ", allowed: a topic other than the listener's own");
+        deadLetters = name;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> transactional() {
+        isTransactional = true;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> executor(Executor value) {
+        executor = Objects.requireNonNull(value, "executor");
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> stopTimeout(Duration timeout) {
+        require(
+                !timeout.isNegative() && timeout.compareTo(STOP_TIMEOUT_MAX) <= 0,
+                "stopTimeout=" + timeout + ", allowed: zero to 1 hour");
+        stopTimeout = timeout;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> consumer(UnaryOperator<ConsumerConfig.Builder> change) {
+        consumer = change.apply(consumer.toBuilder())
+                .groupId(group)
+                .enableAutoCommit(false)
+                .build();
+        return this;
+    }
+
+    private void require(boolean isValid, String problem) {
+        if (!isValid) {
+            throw new IllegalArgumentException("invalid setting of a listener: group=" + LogText.escape(group)
+                    + ", topic=" + topic.name() + ", " + problem);
+        }
+    }
+
+    @Override
+    public Listener start(MessageHandler<T> handler) {
+        Objects.requireNonNull(handler, "handler");
+        // The group must wait for a rebalance as long as this member waits for its handlers.
+        final Duration pollInterval =
+                Collections.max(List.of(consumer.maxPollInterval(), stopTimeout.plus(REBALANCE_MARGIN)));
+        final ListenerSettings settings = new ListenerSettings(
+                topic.name(),
+                group,
+                workers,
+                attempts,
+                Deadlines.durationNs(backoff),
+                deadLetters,
+                isTransactional,
+                executor,
+                stopTimeout.toNanos(),
+                consumer.toBuilder().maxPollInterval(pollInterval).build());
+        return owner.start(settings, new Handling<>(topic.codec(), handler, isTransactional));
+    }
+}

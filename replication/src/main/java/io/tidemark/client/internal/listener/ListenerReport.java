@@ -1,0 +1,243 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.CommitFailedException;
+import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.metrics.internal.Counter;
+import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.text.LogText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The status, metrics and log of a listener. Only the dispatcher's thread reports events, and any thread may read the
+ * status and metrics.
+ */
+final class ListenerReport {
+    private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+
+    /** A consumer throws a lasting failure again within this time. */
+    private static final long POLL_FAILURE_NS = TimeUnit.SECONDS.toNanos(15);
+
+    /** A topic whose every record fails must not fill the host's disk with log lines. */
+    private static final int LINES_PER_PERIOD = 20;
+
+    private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final int CAUSES_MAX = 8;
+
+    /** A series of failures, which has lasted once it is this old. */
+    private record Seen(Throwable error, long firstNs, long lastNs) {
+        private static final long LASTING_NS = TimeUnit.SECONDS.toNanos(3);
+
+        boolean hasLasted() {
+            return lastNs - firstNs >= LASTING_NS;
+        }
+    }
+
+    private final ListenerSettings settings;
+    private final Counter handled = new Counter();
+    private final Counter deadLetters = new Counter();
+    private final Counter failures = new Counter();
+    private volatile long usedBytes;
+    private volatile boolean isMember;
+    private volatile @Nullable Seen pollFailure;
+    private volatile @Nullable Throwable commitFailure;
+    private volatile @Nullable Throwable endFailure;
+    private volatile boolean hasEnded;
+    private long periodEndNs;
+    private long lines;
+
+    ListenerReport(ListenerSettings settings, long nowNs) {
+        this.settings = settings;
+        this.periodEndNs = nowNs;
+    }
+
+    void isMember(boolean value) {
+        isMember = value;
+    }
+
+    void usedBytes(long value) {
+        usedBytes = value;
+    }
+
+    /** Counts handled records, or the one record whose retry has ended with a dead letter. */
+    void onFinished(TopicPartition name, int count, @Nullable Retry dead, long nowNs) {
+        if (dead == null) {
+            handled.add(count);
+            return;
+        }
+        deadLetters.add(count);
+        final String details = record(name, dead) + ", deadLetters=" + settings.deadLetters() + ", error="
+                + LogText.escape(dead.finalError());
+        warn("a record became a dead letter", details, null, nowNs);
+    }
+
+    /** Logs the first failure of a record, and then ever fewer of them. */
+    void onFailed(TopicPartition name, Retry retry, long nowNs) {
+        failures.add(1);
+        final int count = retry.outages() > 0 ? retry.outages() : retry.attempts();
+        final boolean isStuck = retry.isStuck(settings);
+        if (count > 1 && !(isStuck && (count == settings.attempts() || Integer.bitCount(count) == 1))) {
+            return;
+        }
+        final String details = record(name, retry);
+        if (retry.outages() > 0) {
+            warn("the listener cannot finish a record, and keeps trying", details, retry.error(), nowNs);
+        } else if (isStuck) {
+            final String advice = "; fix the handler, or give the listener a topic for dead letters";
+            warn("a partition is stuck at a record that keeps failing", details + advice, retry.error(), nowNs);
+        } else {
+            warn("a record has failed", details, retry.error(), nowNs);
+        }
+    }
+
+    private static String record(TopicPartition name, Retry retry) {
+        return ", partition=" + name.partition() + ", offset=" + retry.offset() + ", attempts=" + retry.attempts();
+    }
+
+    void onHalted(TopicPartition name, TidemarkException failure, long nowNs) {
+        final String details = ", partition=" + name.partition() + "; to continue after the missing records, set"
+                + " autoOffsetReset, or close the group's listeners and run 'tidemark group reset-offsets'";
+        warn("a partition is stuck because records are missing", details, failure, nowNs);
+    }
+
+    void onPollFailed(Throwable failure, long nowNs) {
+        if (currentPollFailure(nowNs) == null) {
+            warn("the listener cannot read, and keeps trying", "", failure, nowNs);
+        }
+        remember(failure, nowNs);
+    }
+
+    private void remember(Throwable failure, long nowNs) {
+        final Seen earlier = currentPollFailure(nowNs);
+        pollFailure = new Seen(failure, earlier == null ? nowNs : earlier.firstNs, nowNs);
+    }
+
+    private @Nullable Seen currentPollFailure(long nowNs) {
+        final Seen seen = pollFailure;
+        return seen == null || nowNs - seen.lastNs >= POLL_FAILURE_NS ? null : seen;
+    }
+
+    /** A rebalance follows a {@link CommitFailedException}, so that one does not last. */
+    void onCommitted(@Nullable Throwable failure, long nowNs) {
+        final Throwable lasting = failure instanceof CommitFailedException ? null : failure;
+        if (lasting != null && commitFailure == null) {
+            warn("the listener cannot commit, and keeps trying", "", lasting, nowNs);
+        }
+        commitFailure = lasting;
+    }
+
+    void onLastCommitFailed(Throwable failure, long nowNs) {
+        final String details = ", cause=" + LogText.escape(failure);
+        warn("the listener's last commit failed, so records may be delivered again", details, null, nowNs);
+    }
+
+    void onInterrupted(int handlers, long nowNs) {
+        if (handlers > 0) {
+            final String details = ", handlers=" + handlers + "; raise stopTimeout if they need longer";
+            warn("the listener interrupted handlers, whose records will be delivered again", details, null, nowNs);
+        }
+    }
+
+    void onRejoin(Throwable failure, long nowNs) {
+        warn("the listener joins its group again after an error", "", failure, nowNs);
+        remember(failure, nowNs);
+    }
+
+    /** The failure is null after a close. */
+    void onEnded(@Nullable Throwable failure) {
+        endFailure = failure;
+        hasEnded = true;
+        if (failure != null) {
+            LOG.error("the listener has stopped: {}", settings.describe(), escaped(failure, 0));
+        }
+    }
+
+    private void warn(String what, String details, @Nullable Throwable error, long nowNs) {
+        if (Deadlines.passed(nowNs, periodEndNs)) {
+            periodEndNs = nowNs + PERIOD_NS;
+            lines = 0;
+        }
+        if (++lines < LINES_PER_PERIOD) {
+            LOG.warn("{}: {}{}", what, settings.describe(), details, error == null ? null : escaped(error, 0));
+        } else if (lines == LINES_PER_PERIOD) {
+            LOG.warn("the listener omits further warnings for up to 10 s: {}", settings.describe());
+        }
+    }
+
+    /** An exception's message often quotes the record, whose text must not forge log lines. */
+    private static Throwable escaped(Throwable error, int depth) {
+        final Throwable cause = depth < CAUSES_MAX ? error.getCause() : null;
+        final Throwable copy = new Throwable(LogText.escape(error), cause == null ? null : escaped(cause, depth + 1));
+        copy.setStackTrace(error.getStackTrace());
+        return copy;
+    }
+
+    ListenerStatus status(List<Backlog> assigned, long nowNs) {
+        final List<ListenerStatus.Failure> current = new ArrayList<>();
+        for (Backlog backlog : assigned) {
+            final int partition = backlog.name().partition();
+            final Retry retry = backlog.retry();
+            if (retry != null) {
+                final int attempts = retry.attempts() + retry.outages();
+                current.add(new ListenerStatus.Failure(
+                        partition, retry.offset(), attempts, retry.error(), retry.isStuck(settings)));
+            }
+            addFailure(current, partition, backlog.readFailure());
+        }
+        final boolean isOver = hasEnded;
+        final Seen seen = isOver ? null : currentPollFailure(nowNs);
+        if (seen != null) {
+            current.add(new ListenerStatus.Failure(-1, -1, 0, seen.error, seen.hasLasted()));
+        }
+        addFailure(current, -1, isOver ? endFailure : commitFailure);
+        final ListenerStatus.State state;
+        if (isOver) {
+            state = endFailure == null ? ListenerStatus.State.CLOSED : ListenerStatus.State.FAILED;
+        } else if (current.stream().anyMatch(ListenerStatus.Failure::isStuck)) {
+            state = ListenerStatus.State.STUCK;
+        } else {
+            state = isMember ? ListenerStatus.State.RUNNING : ListenerStatus.State.JOINING;
+        }
+        return new ListenerStatus(
+                settings.topic(),
+                settings.group(),
+                state,
+                assigned.stream()
+                        .map(backlog -> backlog.name().partition())
+                        .sorted()
+                        .toList(),
+                List.copyOf(current),
+                handled.get(),
+                deadLetters.get());
+    }
+
+    private static void addFailure(List<ListenerStatus.Failure> list, int partition, @Nullable Throwable error) {
+        if (error != null) {
+            list.add(new ListenerStatus.Failure(partition, -1, 0, error, true));
+        }
+    }
+
+    void addMetrics(SnapshotBuilder snapshot, ListenerStatus status) {
+        final Object[] labels = {settings.group(), settings.topic()};
+        snapshot.add(MetricName.LISTENER_RECORDS_HANDLED, status.handled(), labels);
+        snapshot.add(MetricName.LISTENER_DEAD_LETTERS, status.deadLetters(), labels);
+        snapshot.add(MetricName.LISTENER_FAILURES, failures.get(), labels);
+        snapshot.add(MetricName.LISTENER_BUFFER_USED_BYTES, usedBytes, labels);
+        snapshot.max(MetricName.LISTENER_STUCK, status.isHealthy() ? 0 : 1, labels);
+        for (ListenerStatus.Failure failure : status.failures()) {
+            if (failure.isStuck() && failure.offset() >= 0) {
+                snapshot.max(
+                        MetricName.LISTENER_STUCK_OFFSET, failure.offset(), labels[0], labels[1], failure.partition());
+            }
+        }
+    }
+}

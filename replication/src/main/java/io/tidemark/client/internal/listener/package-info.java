@@ -1,0 +1,10 @@
+/**
+ * Listeners, built on the client's public interfaces. The {@code Dispatcher} of a listener owns its consumer and a
+ * {@code Backlog} for each partition. A worker runs a {@code Turn}: some records of one backlog, in order.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.client.internal.listener;
+
+import org.jspecify.annotations.NullMarked;
