@@ -64,7 +64,10 @@ public final class Broker implements AutoCloseable {
         this.sampler = new ClusterSampler(
                 config,
                 lifecycle.metrics()::image,
-                this::client,
+                // A leader that fails during a sample must not delay it for long.
+                () -> client(ClientConfig.builder()
+                        .requestTimeout(Duration.ofSeconds(5))
+                        .build()),
                 SystemDependencies.nanoClock(),
                 SystemDependencies.epochClock());
         this.port = port;

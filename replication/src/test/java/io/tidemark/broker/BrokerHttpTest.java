@@ -173,7 +173,7 @@ class BrokerHttpTest {
                 consumer.poll(Duration.ofMillis(50));
                 return http.get("/api/cluster")
                         .body()
-                        .contains("\"topics\":[],\"lag\":null,\"topicLags\":{\"t\":null}");
+                        .contains("\"topics\":[],\"lag\":1,\"topicLags\":{\"t\":1},\"stuck\":null");
             });
         }
     }
@@ -190,7 +190,7 @@ class BrokerHttpTest {
         awaitBody(
                 leader,
                 "/api/cluster",
-                "\"localRecordsIn\":1,\"localBytesIn\":69,\"localRecordsOut\":0",
+                "\"localRecordsIn\":1,\"localBytesIn\":69,\"localRecordsOut\":",
                 "\"groupLag\":1,\"logStartOffset\":0,\"localSizeBytes\":69");
     }
 

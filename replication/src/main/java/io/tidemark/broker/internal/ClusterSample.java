@@ -26,6 +26,7 @@ public record ClusterSample(
     public static final ClusterSample NONE = new ClusterSample(0, Map.of(), Map.of(), Map.of(), List.of(), false, 0);
     public static final long UNKNOWN = -1;
 
+    private static final int STUCK_MS = 30_000;
     private static final long GROUP_BYTES = 200;
     private static final long PARTITION_BYTES = 200;
     private static final long LOG_START_BYTES = 64;
@@ -35,7 +36,7 @@ public record ClusterSample(
         return highWatermarks.size() * PARTITION_BYTES
                 + logStarts.size() * LOG_START_BYTES
                 + groups.stream()
-                        .mapToLong(group -> groupBytes(group.id, group.offsets.size() + group.subscribed.size()))
+                        .mapToLong(group -> groupBytes(group.id, group.offsets.size()))
                         .sum();
     }
 
@@ -44,15 +45,26 @@ public record ClusterSample(
         return highWatermarks.containsKey(id) ? logStarts.getOrDefault(id, 0L) : UNKNOWN;
     }
 
-    /** A subscribed topic counts like an offset. */
     static long groupBytes(String id, int offsets) {
         return GROUP_BYTES + id.length() + offsets * SampledOffsets.OFFSET_BYTES;
     }
 
-    /** A group, with the topics that its members subscribe to. Deleted topics and their offsets are left out. */
-    public record Group(
-            String id, String state, int coordinator, int members, List<Offset> offsets, List<String> subscribed) {}
+    /** A group, with every partition of the existing topics that it subscribes to or has an offset for. */
+    public record Group(String id, String state, int coordinator, int members, List<Offset> offsets) {
+        /** Returns the partitions in which the group has members and unread records, but has long not committed. */
+        public List<Offset> stuck() {
+            return members == 0
+                    ? List.of()
+                    : SampledOffsets.filter(offsets, offset -> offset.lag > 0 && offset.waitedMs >= STUCK_MS);
+        }
+    }
 
-    /** A committed offset. The lag is {@link #UNKNOWN} without a high watermark. */
-    public record Offset(String topic, PartitionId partition, long committed, long lag) {}
+    /**
+     * A group's progress in a partition.
+     *
+     * @param committed {@link #UNKNOWN} if the group has no offset
+     * @param lag {@link #UNKNOWN} without a high watermark
+     * @param waitedMs how long the samples have shown a lag with this committed offset
+     */
+    public record Offset(String topic, PartitionId partition, long committed, long lag, int waitedMs) {}
 }

@@ -3,6 +3,7 @@ package io.tidemark.broker.internal;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.internal.ClusterReader;
+import io.tidemark.client.internal.Lag;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.log.thread.Runner;
@@ -98,9 +99,11 @@ public final class ClusterSampler {
         try {
             Client client = clients.get();
             try {
+                RecordEnds recordEnds =
+                        new RecordEnds((ranges, timeout) -> Lag.recordEnds(client, ranges, timeout), clock);
                 do {
                     runner.step();
-                    sample(ClusterReader.of(client));
+                    sample(ClusterReader.of(client), recordEnds);
                     isFailing = false;
                 } while (pause(Math.min(PAUSE_EXTRA_MAX_NS, ofOwnGroups.heapBytes() * PAUSE_PER_BYTE_NS)));
             } finally {
@@ -111,9 +114,10 @@ public final class ClusterSampler {
         }
     }
 
-    private void sample(ClusterReader cluster) {
+    private void sample(ClusterReader cluster, RecordEnds recordEnds) {
         boolean wantsCluster = isClusterWanted();
-        SampleReader reader = new SampleReader(cluster, image.get(), wallClock.time(), groupsBytesMax);
+        SampleReader reader =
+                new SampleReader(cluster, recordEnds, image.get(), ofOwnGroups, wallClock.time(), groupsBytesMax);
         ClusterSample sample = wantsCluster ? reader.readCluster() : reader.readGroupsOf(brokerId);
         ofCluster = wantsCluster ? sample : ClusterSample.NONE;
         ofOwnGroups = sample;

@@ -45,7 +45,10 @@ public final class GroupSeries extends AbstractList<Metric> implements RandomAcc
                         group.offsets(),
                         offset -> image.partition(offset.partition()).isPresent());
                 runs.add(new Run(MetricName.GROUP_MEMBERS, group, List.of()));
-                committed.add(new Run(MetricName.GROUP_COMMITTED_OFFSET, group, current));
+                committed.add(new Run(
+                        MetricName.GROUP_COMMITTED_OFFSET,
+                        group,
+                        SampledOffsets.filter(current, offset -> offset.committed() != ClusterSample.UNKNOWN)));
                 lags.add(new Run(
                         MetricName.GROUP_LAG_RECORDS,
                         group,

@@ -10,30 +10,47 @@ import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupsTopic;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /** Reads one {@link ClusterSample}. Blocks for a few seconds if brokers do not reply. */
 final class SampleReader {
+    /** Keeps a jump of the clock from making a group look stuck. */
+    private static final long ELAPSED_MAX_MS = 15_000;
+
     private final ClusterReader cluster;
+    private final RecordEnds recordEnds;
     private final ClusterImage image;
     private final long timeMs;
+    private final Map<String, List<ClusterSample.Offset>> previous = new HashMap<>();
+    private final int elapsedMs;
 
     // Written by the client's thread while this one waits for the groups.
     private final Map<PartitionId, SampledOffsets.Partition> consumed = new HashMap<>();
     private final List<ClusterSample.Group> groups = new ArrayList<>();
+    private final List<SampledOffsets> allOffsets = new ArrayList<>();
     private long bytesLeft;
 
     /** Groups are read until they fill {@code groupsBytesMax}. */
-    SampleReader(ClusterReader cluster, ClusterImage image, long timeMs, long groupsBytesMax) {
+    SampleReader(
+            ClusterReader cluster,
+            RecordEnds recordEnds,
+            ClusterImage image,
+            ClusterSample last,
+            long timeMs,
+            long groupsBytesMax) {
+        this.recordEnds = recordEnds;
+        this.elapsedMs = (int) Math.max(0, Math.min(ELAPSED_MAX_MS, timeMs - last.timeMs()));
+        last.groups().forEach(group -> previous.put(group.id(), group.offsets()));
         this.bytesLeft = groupsBytesMax;
         this.cluster = cluster;
         this.image = image;
@@ -68,8 +85,12 @@ final class SampleReader {
         wanted.addAll(consumed.keySet());
         ClusterReader.Progress<PartitionId> progress = progress(wanted);
         Map<PartitionId, Long> highWatermarks = progress.highWatermarks();
-        consumed.forEach(
-                (id, partition) -> partition.highWatermark = highWatermarks.getOrDefault(id, ClusterSample.UNKNOWN));
+        consumed.forEach((id, partition) -> {
+            partition.highWatermark = highWatermarks.getOrDefault(id, ClusterSample.UNKNOWN);
+            partition.logStart = progress.logStarts().getOrDefault(id, 0L);
+        });
+        allOffsets.forEach(SampledOffsets::reportWaiting);
+        recordEnds.apply(consumed);
         groups.sort(Comparator.comparing(ClusterSample.Group::id));
         return new ClusterSample(
                 timeMs,
@@ -94,51 +115,46 @@ final class SampleReader {
 
     /** Keeps a compact form of the group, and returns whether there is room for another. */
     private boolean add(GroupReply description) {
-        SampledOffsets.Partition[] partitions =
-                new SampledOffsets.Partition[description.offsets().size()];
-        long[] committed = new long[partitions.length];
-        int count = 0;
+        Map<PartitionId, Long> committed = new HashMap<>();
+        Map<String, TopicState> topics = new TreeMap<>();
         for (GroupOffset offset : description.offsets()) {
-            SampledOffsets.Partition partition = offset.offset() < 0 ? null : partitionOf(offset);
-            if (partition != null) {
-                partitions[count] = partition;
-                committed[count++] = offset.offset();
+            if (offset.offset() >= 0) {
+                committed.put(new PartitionId(offset.topicId(), offset.partition()), offset.offset());
+                image.topic(offset.topicId()).ifPresent(topic -> topics.put(topic.name(), topic));
+            }
+        }
+        subscribedTopics(description).forEach(topic -> topics.put(topic.name(), topic));
+        Map<SampledOffsets.Partition, Long> offsets = new LinkedHashMap<>();
+        for (TopicState topic : topics.values()) {
+            for (int number = 0; number < topic.partitions(); number++) {
+                PartitionId id = new PartitionId(topic.topicId(), number);
+                offsets.put(
+                        consumed.computeIfAbsent(id, key -> new SampledOffsets.Partition(topic.name(), key)),
+                        committed.getOrDefault(id, ClusterSample.UNKNOWN));
             }
         }
         GroupReply.Summary group = description.group();
-        List<String> subscribed = subscribedTopics(description);
+        SampledOffsets sampled =
+                new SampledOffsets(offsets, previous.getOrDefault(group.group(), List.of()), elapsedMs);
+        allOffsets.add(sampled);
         groups.add(new ClusterSample.Group(
                 group.group(),
                 group.state(),
                 description.coordinator().brokerId(),
                 description.members().size(),
-                new SampledOffsets(Arrays.copyOf(partitions, count), Arrays.copyOf(committed, count)),
-                subscribed));
-        bytesLeft -= ClusterSample.groupBytes(group.group(), count + subscribed.size());
+                sampled));
+        bytesLeft -= ClusterSample.groupBytes(group.group(), sampled.size());
         return bytesLeft > 0;
     }
 
-    /** Returns the image's own strings, which the sample need not account for. */
-    private List<String> subscribedTopics(GroupReply description) {
+    private Stream<TopicState> subscribedTopics(GroupReply description) {
         if (!description.group().protocolType().equals(ConsumerProtocol.TYPE)) {
-            return List.of();
+            return Stream.empty();
         }
         return description.members().stream()
                 .flatMap(member -> ConsumerProtocol.decodeSubscription(member.subscription()).stream())
                 .distinct()
-                .flatMap(name -> image.topic(name).stream())
-                .map(TopicState::name)
-                .toList();
-    }
-
-    /** Returns null if the partition does not exist. */
-    private SampledOffsets.@Nullable Partition partitionOf(GroupOffset offset) {
-        return consumed.computeIfAbsent(
-                new PartitionId(offset.topicId(), offset.partition()),
-                id -> image.topic(id.topicId())
-                        .filter(topic -> id.partition() < topic.partitions())
-                        .map(topic -> new SampledOffsets.Partition(topic.name(), id))
-                        .orElse(null));
+                .flatMap(name -> image.topic(name).stream());
     }
 
     private boolean isOnline(PartitionId id) {

@@ -1,33 +1,88 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.client.internal.Lag;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
 import java.util.AbstractList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** A group's offsets in a sample, without an object for each. Immutable once the sample is published. */
 final class SampledOffsets extends AbstractList<ClusterSample.Offset> {
-    static final long OFFSET_BYTES = 12;
+    static final long OFFSET_BYTES = 16;
+
+    /** In place of a waiting time: the group has committed another offset since the previous sample. */
+    static final int MOVED = -1;
 
     /** What all groups in a sample share of a partition. */
     static final class Partition {
         final String topic;
         final PartitionId id;
+        long logStart;
         long highWatermark = ClusterSample.UNKNOWN;
+        long recordEnd = ClusterSample.UNKNOWN;
+        private long lowestWaiting = Long.MAX_VALUE;
+        private long highestWaiting = -1;
 
         Partition(String topic, PartitionId id) {
             this.topic = topic;
             this.id = id;
         }
+
+        TopicPartition name() {
+            return new TopicPartition(topic, id.partition());
+        }
+
+        /** Notes a group whose offset has not changed. */
+        void onWaiting(long committed) {
+            long position = Lag.position(committed, logStart);
+            if (position < highWatermark) {
+                lowestWaiting = Math.min(lowestWaiting, position);
+                highestWaiting = Math.max(highestWaiting, position);
+            }
+        }
+
+        long lowestWaiting() {
+            return lowestWaiting;
+        }
+
+        /** Returns -1 if no group waits below the high watermark. */
+        long highestWaiting() {
+            return highestWaiting;
+        }
     }
 
     private final Partition[] partitions;
     private final long[] committed;
+    private final int[] waitedMs;
 
-    SampledOffsets(Partition[] partitions, long[] committed) {
-        this.partitions = partitions;
-        this.committed = committed;
+    /** Compares the offsets with the group's in the previous sample, which is {@code elapsedMs} older. */
+    SampledOffsets(Map<Partition, Long> offsets, List<ClusterSample.Offset> previous, int elapsedMs) {
+        this.partitions = offsets.keySet().toArray(new Partition[0]);
+        this.committed = offsets.values().stream().mapToLong(Long::longValue).toArray();
+        this.waitedMs = new int[committed.length];
+        Map<PartitionId, ClusterSample.Offset> earlier = new HashMap<>();
+        previous.forEach(offset -> earlier.put(offset.partition(), offset));
+        for (int i = 0; i < committed.length; i++) {
+            ClusterSample.Offset before = earlier.get(partitions[i].id);
+            if (before != null && before.committed() != committed[i]) {
+                waitedMs[i] = MOVED;
+            } else if (before != null && before.lag() > 0) {
+                waitedMs[i] = (int) Math.min(Integer.MAX_VALUE, (long) before.waitedMs() + elapsedMs);
+            }
+        }
+    }
+
+    /** Tells the partitions, once they have their high watermarks, where this group waits. */
+    void reportWaiting() {
+        for (int i = 0; i < committed.length; i++) {
+            if (waitedMs[i] != MOVED) {
+                partitions[i].onWaiting(committed[i]);
+            }
+        }
     }
 
     /** Returns the offsets that are wanted. Copies nothing if all are. */
@@ -57,8 +112,9 @@ final class SampledOffsets extends AbstractList<ClusterSample.Offset> {
         Partition partition = partitions[index];
         long lag = partition.highWatermark == ClusterSample.UNKNOWN
                 ? ClusterSample.UNKNOWN
-                : Math.max(0, partition.highWatermark - committed[index]);
-        return new ClusterSample.Offset(partition.topic, partition.id, committed[index], lag);
+                : Lag.of(committed[index], partition.logStart, partition.recordEnd);
+        return new ClusterSample.Offset(
+                partition.topic, partition.id, committed[index], lag, Math.max(0, waitedMs[index]));
     }
 
     @Override

@@ -7,11 +7,14 @@ import io.tidemark.client.ConsumerGroupDescription;
 import io.tidemark.client.MemberDescription;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.Lag;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,11 +25,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A group's progress in all partitions of the topics that it reads. */
 record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
-    /** The log is null while the partition has no leader. */
+    private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The log is null while the partition has no leader. {@code recordEnd} is null unless a search has found it. */
     record Row(
             TopicPartition name,
             @Nullable Long committed,
             @Nullable OffsetRange log,
+            @Nullable Long recordEnd,
             @Nullable String member) {
         @Nullable
         Long end() {
@@ -37,7 +43,8 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
         Long lag() {
             return log == null
                     ? null
-                    : Math.max(0, log.end() - Math.max(log.start(), committed == null ? 0 : committed));
+                    : Lag.of(
+                            committed == null ? -1 : committed, log.start(), recordEnd == null ? log.end() : recordEnd);
         }
     }
 
@@ -48,7 +55,8 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
         Set<String> topics = Stream.concat(owners.keySet().stream(), group.offsets().keySet().stream())
                 .map(TopicPartition::topic)
                 .collect(Collectors.toSet());
-        List<Row> rows = new ArrayList<>();
+        List<TopicPartition> names = new ArrayList<>();
+        Map<TopicPartition, OffsetRange> logs = new HashMap<>();
         try (Consumer consumer = client.consumer()) {
             for (TopicDescription topic : client.admin().describeTopics()) {
                 if (!topics.contains(topic.name())) {
@@ -58,14 +66,30 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
                 List<TopicPartition> online = all.stream()
                         .filter(name -> topic.partitions().get(name.partition()).leader() >= 0)
                         .toList();
-                Map<TopicPartition, OffsetRange> logs = OffsetRange.read(consumer, online);
-                for (TopicPartition name : all) {
-                    OffsetAndMetadata at = group.offsets().get(name);
-                    rows.add(new Row(name, at == null ? null : at.offset(), logs.get(name), owners.get(name)));
-                }
+                names.addAll(all);
+                logs.putAll(OffsetRange.read(consumer, online));
             }
         }
+        Map<TopicPartition, Long> recordEnds = Lag.recordEnds(client, unread(group, logs.values()), SEARCH_TIMEOUT);
+        List<Row> rows = new ArrayList<>();
+        for (TopicPartition name : names) {
+            OffsetAndMetadata at = group.offsets().get(name);
+            rows.add(new Row(
+                    name, at == null ? null : at.offset(), logs.get(name), recordEnds.get(name), owners.get(name)));
+        }
         return new GroupReport(group, rows);
+    }
+
+    private static Map<TopicPartition, Lag.Range> unread(ConsumerGroupDescription group, Collection<OffsetRange> logs) {
+        Map<TopicPartition, Lag.Range> ranges = new HashMap<>();
+        for (OffsetRange log : logs) {
+            OffsetAndMetadata at = group.offsets().get(log.name());
+            long position = Lag.position(at == null ? -1 : at.offset(), log.start());
+            if (position < log.end()) {
+                ranges.put(log.name(), new Lag.Range(position, log.end()));
+            }
+        }
+        return ranges;
     }
 
     /** Returns null if the lag of a partition is unknown. */

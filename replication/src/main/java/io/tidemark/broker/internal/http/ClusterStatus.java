@@ -13,6 +13,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.transport.http.HttpReply;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -269,16 +270,38 @@ final class ClusterStatus {
         json.writeNumberField("members", group.members());
         Map<String, Long> lags = new TreeMap<>();
         group.offsets().forEach(offset -> lags.merge(offset.topic(), offset.lag(), ClusterStatus::addLags));
-        Json.values(json, "topics", lags.keySet());
+        Json.values(
+                json,
+                "topics",
+                group.offsets().stream()
+                        .filter(offset -> offset.committed() != ClusterSample.UNKNOWN)
+                        .map(ClusterSample.Offset::topic)
+                        .collect(Collectors.toCollection(TreeSet::new)));
         Json.numberOrNull(
                 json,
                 "lag",
                 lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN));
-        group.subscribed().forEach(topic -> lags.putIfAbsent(topic, ClusterSample.UNKNOWN));
         json.writeObjectFieldStart("topicLags");
         for (Map.Entry<String, Long> lag : lags.entrySet()) {
             Json.numberOrNull(json, lag.getKey(), lag.getValue());
         }
+        json.writeEndObject();
+        writeStuck(json, group.stuck());
+    }
+
+    /** Names the partition that has waited longest. */
+    private static void writeStuck(JsonGenerator json, List<ClusterSample.Offset> stuck) throws IOException {
+        if (stuck.isEmpty()) {
+            json.writeNullField("stuck");
+            return;
+        }
+        ClusterSample.Offset longest = Collections.max(stuck, Comparator.comparingInt(ClusterSample.Offset::waitedMs));
+        json.writeObjectFieldStart("stuck");
+        json.writeNumberField("partitions", stuck.size());
+        json.writeStringField("topic", longest.topic());
+        json.writeNumberField("partition", longest.partition().partition());
+        Json.numberOrNull(json, "committed", longest.committed());
+        json.writeNumberField("waitedMs", longest.waitedMs());
         json.writeEndObject();
     }
 

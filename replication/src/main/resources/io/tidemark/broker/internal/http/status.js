@@ -4,6 +4,7 @@ const REFRESH_MS = 2000;
 const TIMEOUT_MS = 8000;
 const RATE_WINDOW_MS = 10000;
 const RATE_WINDOW_MAX_MS = 60000;
+const STUCK_NOTICES_MAX = 5;
 const UNKNOWN = '–';
 
 // Most urgent first.
@@ -248,9 +249,12 @@ class Table {
     this.turnTo(0);
   }
 
-  /** Internal topics come last. Only their partitions with problems come before healthy ones of other topics. */
+  /**
+   * Stuck groups come first, and internal topics last. Only their partitions with problems come before healthy ones of
+   * other topics.
+   */
   compare(first, second) {
-    const byKind = Boolean(first.internal) - Boolean(second.internal);
+    const byKind = Boolean(first.internal) - Boolean(second.internal) || Boolean(second.stuck) - Boolean(first.stuck);
     const isUrgencyFirst = this.sortedBy === statusColumn && 'partition' in first;
     return isUrgencyFirst ? this.compareValues(first, second) || byKind : byKind || this.compareValues(first, second);
   }
@@ -331,7 +335,7 @@ const tables = {
   ], statusColumn),
   groups: new Table('groups', [
     textColumn('Group', row => row.id),
-    textColumn('State', row => row.state),
+    textColumn('State', row => row.stuck ? `${row.state}, stuck` : row.state),
     textColumn('Topics', row => topicsOf(row).join(', ') || null),
     textColumn('Coordinator', row => row.coordinator),
     numberColumn('Members', row => row.members),
@@ -381,18 +385,31 @@ const topicTables = {
   ]),
   groups: new Table('topic-groups', [
     textColumn('Group', row => row.id),
-    textColumn('State', row => row.state),
+    textColumn('State', row => row.stuck ? `${row.state}, stuck` : row.state),
     numberColumn('Members', row => row.members),
     topicLagColumn,
   ], topicLagColumn),
 };
+
+const stuckGroups = () =>
+  (cluster?.groups ?? []).filter(group => group.stuck).sort((a, b) => b.stuck.waitedMs - a.stuck.waitedMs);
+
+function stuckNotices() {
+  const groups = stuckGroups();
+  const notices = groups.slice(0, STUCK_NOTICES_MAX).map(({id, stuck}) =>
+    `Group ${id} is stuck in ${partitionName(stuck)}`
+      + (stuck.committed === null ? ' before its first commit' : ` at offset ${stuck.committed}`)
+      + `, for at least ${duration(stuck.waitedMs)}`
+      + (stuck.partitions > 1 ? `. Stuck partitions: ${count(stuck.partitions)}` : ''));
+  return groups.length > notices.length ? [...notices, `More stuck groups: ${groups.length - notices.length}`] : notices;
+}
 
 function verdict() {
   if (failure) return [cluster ? 'stale' : 'no data', 'bad'];
   if (!byId('auto').checked) return ['paused', ''];
   if (!cluster) return ['loading', ''];
   if (cluster.stale) return ['stale', 'bad'];
-  if (cluster.problems.length) return ['needs attention', 'bad'];
+  if (cluster.problems.length || stuckGroups().length) return ['needs attention', 'bad'];
   return cluster.incomplete.length ? ['partial data', 'warn'] : ['healthy', 'good'];
 }
 
@@ -405,6 +422,7 @@ function renderNotices() {
   setChildren(byId('notices'), [
     ...(failure ? [element('li', `Cannot refresh (${failure}).${age}`, 'bad')] : []),
     ...(cluster?.problems ?? []).map(problem => element('li', problem, 'bad')),
+    ...stuckNotices().map(notice => element('li', notice, 'bad')),
     ...(cluster?.incomplete ?? []).map(gap => element('li', `Partial data. ${gap}`, 'warn')),
   ]);
 }

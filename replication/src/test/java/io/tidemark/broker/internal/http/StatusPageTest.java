@@ -96,12 +96,13 @@ class StatusPageTest {
         Map<UUID, Traffic.Counts> traffic = new HashMap<>();
         image.topics().forEach(topic -> traffic.put(topic.topicId(), new Traffic.Counts(end, end * 1024, 0, 0)));
         List<ClusterSample.Offset> offsets = new ArrayList<>();
-        offsets.add(new ClusterSample.Offset("orders", Images.id(777), 200, 300));
+        offsets.add(new ClusterSample.Offset("orders", Images.id(777), 200, 300, 0));
         image.topic("constructor")
-                .ifPresent(topic ->
-                        offsets.add(new ClusterSample.Offset(topic.name(), new PartitionId(topic.topicId(), 0), 1, 7)));
-        var group = new ClusterSample.Group(Images.MARKUP + "\n" + (char) 0x202e, "Stable", 1, 2, offsets, List.of());
-        var starting = new ClusterSample.Group("starting", "Stable", 1, 1, List.of(), List.of("orders"));
+                .ifPresent(topic -> offsets.add(
+                        new ClusterSample.Offset(topic.name(), new PartitionId(topic.topicId(), 0), 1, 7, 0)));
+        var group = new ClusterSample.Group(Images.MARKUP + "\n" + (char) 0x202e, "Stable", 1, 2, offsets);
+        var starting = new ClusterSample.Group(
+                "starting", "Stable", 1, 1, List.of(new ClusterSample.Offset("orders", Images.id(778), -1, 9, 60_000)));
         var lags = Map.of(Images.id(1500), 400L, Images.id(1000), 100L);
         var sample =
                 new ClusterSample(nowMs, Map.of(Images.id(0), 100L), ends, lags, List.of(group, starting), true, 0);
@@ -150,6 +151,8 @@ class StatusPageTest {
         String notices = browser.evaluate(text("#notices"));
         assertTrue(notices.contains("Broker 3 is down") && notices.contains("Partial data"), notices);
         assertTrue(notices.contains("No leader for orders-1999: [waiting]"), notices);
+        assertTrue(notices.contains("starting is stuck in orders-778 before its first commit, for at least 1 min"));
+        assertEquals("starting|Stable, stuck|orders|1|1|9", browser.evaluate(row("groups", 0)));
         assertEquals("25", browser.evaluate(select("#partitions tbody") + ".rows.length"));
         assertEquals("orders-1999|offline[waiting]|–|123|–|–|–", browser.evaluate(row("partitions", 0)));
         assertEquals("orders-1500|below min ISR|2|123|500|400|–", browser.evaluate(row("partitions", 1)));
@@ -161,7 +164,7 @@ class StatusPageTest {
 
     private void checkNamesAreText() throws Exception {
         assertEquals("2|running|host:2|" + Images.MARKUP + "|1", browser.evaluate(row("brokers", 2)));
-        assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|orders|1|2|300", browser.evaluate(row("groups", 0)));
+        assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|orders|1|2|300", browser.evaluate(row("groups", 1)));
         assertEquals("0 undefined", browser.evaluate("document.images.length + ' ' + window.injected"));
     }
 
@@ -224,8 +227,8 @@ class StatusPageTest {
                 browser.evaluate(text("#topic-local")));
         assertEquals("1999|offline[waiting]|–|123|–|–|–|–|–|–", browser.evaluate(row("topic-partitions", 0)));
         assertEquals("0|online|1|123|100|700|50|1 GiB|–|–", browser.evaluate(row("topic-partitions", 3)));
-        assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|2|300", browser.evaluate(row("topic-groups", 0)));
-        assertEquals("starting|Stable|1|–", browser.evaluate(row("topic-groups", 1)));
+        assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|2|300", browser.evaluate(row("topic-groups", 1)));
+        assertEquals("starting|Stable, stuck|1|9", browser.evaluate(row("topic-groups", 0)));
         assertTrue(browser.evaluate(text("#settings")).contains("retention.bytes1073741824 (1 GiB)broker 1"));
         browser.resize(320, 600);
         assertEquals("true", browser.evaluate("document.documentElement.scrollWidth <= 320"));

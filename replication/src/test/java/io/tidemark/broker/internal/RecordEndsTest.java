@@ -1,0 +1,101 @@
+package io.tidemark.broker.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.internal.Lag;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.partition.PartitionId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** When a series of samples reads a log, and when it calls a group stuck. */
+class RecordEndsTest {
+    private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
+
+    private final List<Lag.Range> searches = new ArrayList<>();
+    private long nowNs;
+    private long searchNs;
+    private long recordEnd;
+    private final RecordEnds ends = new RecordEnds(this::search, () -> nowNs);
+    private List<ClusterSample.Offset> last = List.of();
+
+    private Map<TopicPartition, Long> search(Map<TopicPartition, Lag.Range> ranges, Duration timeout) {
+        Map<TopicPartition, Long> found = new HashMap<>();
+        ranges.forEach((name, range) -> {
+            searches.add(range);
+            nowNs += searchNs;
+            found.put(name, Math.max(range.from(), recordEnd));
+        });
+        return found;
+    }
+
+    /** Returns the lag in a sample that is 10 s after the last. */
+    private long sample(long committed, long highWatermark) {
+        SampledOffsets.Partition partition = new SampledOffsets.Partition("t", ID);
+        SampledOffsets offsets = new SampledOffsets(Map.of(partition, committed), last, 10_000);
+        partition.highWatermark = highWatermark;
+        offsets.reportWaiting();
+        ends.apply(Map.of(ID, partition));
+        last = offsets;
+        return offsets.get(0).lag();
+    }
+
+    private boolean isStuck(int members) {
+        return !new ClusterSample.Group("g", "Stable", 1, members, last).stuck().isEmpty();
+    }
+
+    @Test
+    void shouldNotReadForAGroupThatMoves() {
+        sample(0, 0);
+        assertEquals(5, sample(10, 15));
+        assertEquals(5, sample(20, 25));
+        assertEquals(List.of(), searches);
+    }
+
+    @Test
+    void shouldReadOnceForAGroupThatStaysBehindAGrowingLog() {
+        recordEnd = 14;
+        assertEquals(4, sample(10, 15));
+        recordEnd = 29;
+        assertEquals(10, sample(10, 20));
+        assertEquals(20, sample(10, 30));
+        assertEquals(1, searches.size());
+
+        assertEquals(19, sample(10, 30));
+        assertEquals(19, sample(10, 30));
+        assertEquals(2, searches.size());
+    }
+
+    @Test
+    void shouldFollowAbortedTransactionsWithinATenthOfTheTime() {
+        recordEnd = 10;
+        assertEquals(0, sample(10, 11));
+        searchNs = 100;
+        assertEquals(0, sample(10, 20));
+        assertEquals(20, sample(10, 30));
+        nowNs += 900;
+        assertEquals(0, sample(10, 30));
+    }
+
+    @Test
+    void shouldCallAGroupStuckThatHasMembersAndWaitsWithALag() {
+        IntStream.range(0, 5).forEach(i -> sample(-1, 0));
+        recordEnd = 7;
+        IntStream.range(0, 3).forEach(i -> assertEquals(7, sample(-1, 7)));
+        assertFalse(isStuck(1));
+
+        sample(-1, 7);
+        assertTrue(isStuck(1));
+        assertFalse(isStuck(0));
+        sample(1, 7);
+        assertFalse(isStuck(1));
+    }
+}
