@@ -14,7 +14,9 @@ final class CommandHeadings {
     record Heading(String title, List<String> commands) {}
 
     static final List<Heading> ALL = List.of(
-            new Heading("Write and read records", List.of("topic", "produce", "consume", "group", "transaction")),
+            new Heading(
+                    "Write and read records",
+                    List.of("topic", "produce", "consume", "group", "dead-letters", "transaction")),
             new Heading("Run a cluster", List.of("broker", "cluster", "user", "coordination", "metadata")),
             new Heading("Inspect and repair logs", List.of("log", "remote")),
             new Heading("Test and measure", List.of("demo", "perf", "drill", "soak", "simulate")),

@@ -12,6 +12,7 @@ import io.tidemark.tools.cli.TextFiles;
 import io.tidemark.tools.cli.VersionText;
 import io.tidemark.tools.cluster.ZooKeeperCommand;
 import io.tidemark.tools.console.ConsumeCommand;
+import io.tidemark.tools.console.DeadLettersCommand;
 import io.tidemark.tools.console.ProduceCommand;
 import io.tidemark.tools.demo.DemoCommand;
 import io.tidemark.tools.demo.DrillCommand;
@@ -161,6 +162,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         commands.put("user", UserCommand::new);
         commands.put("produce", ProduceCommand::new);
         commands.put("consume", ConsumeCommand::new);
+        commands.put("dead-letters", DeadLettersCommand::new);
         commands.put("log", LogCommand::new);
         commands.put("remote", RemoteCommand::new);
         commands.put("coordination", CoordinationCommand::new);

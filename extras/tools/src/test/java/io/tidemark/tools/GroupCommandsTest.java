@@ -13,12 +13,16 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.Listener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.Topic;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.ValueCodec;
+import io.tidemark.coordination.Await;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
@@ -26,6 +30,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the group and transaction commands, and the admin calls behind them, against one broker. */
+/** Runs the commands for groups, dead letters and transactions, and their admin calls, against one broker. */
 @Tag("slow")
 final class GroupCommandsTest {
     private static final TopicPartition FIRST = new TopicPartition("jobs", 0);
@@ -217,6 +222,61 @@ final class GroupCommandsTest {
         var unknown = Map.of(new TopicPartition("jobs", 2), new OffsetAndMetadata(0));
         assertThrows(UnknownTopicException.class, () -> client.admin().alterConsumerGroupOffsets("g", unknown));
         assertEquals(List.of(), succeed("group list"));
+    }
+
+    @Test
+    void shouldNotCountMarkersAndAbortedRecordsAfterTheLastRecord() {
+        try (Producer shop =
+                client.producer(ProducerConfig.builder().transactionalId("shop").build())) {
+            shop.beginTransaction();
+            shop.send("jobs", 0, null, new byte[1]).join();
+            shop.abortTransaction();
+        }
+        succeed("group reset-offsets g --topic jobs --partition 0 --to 4");
+
+        Await.until(() -> "the lag", () -> succeed("group describe g").get(0).endsWith(" lag=6"));
+    }
+
+    @Test
+    void shouldConsumeFromATime() {
+        assertEquals(
+                List.of("7", "8", "9"),
+                succeed("consume jobs --from 1970-01-01T01:00:07+01:00 --max 3").stream()
+                        .sorted()
+                        .toList());
+        assertFails("consume jobs --from 1970-01-01T00:00:07Z --group g", 2, "group reset-offsets");
+    }
+
+    @Test
+    void shouldListDeadLettersAndMoveThemBack() {
+        try (Listener listener = client.listen(Topic.of("jobs", ValueCodec.utf8()), "g")
+                .attempts(1, Duration.ZERO)
+                .deadLetters("dead")
+                .transactional()
+                .start(message -> {
+                    if (message.record().partition() == 1) {
+                        throw new IllegalStateException("odd\njob");
+                    }
+                })) {
+            Await.until(() -> "the dead letters", () -> listener.status().deadLetters() == 5);
+        }
+        Await.until(
+                () -> "the last marker", () -> succeed("dead-letters list dead").size() == 5);
+        String first = succeed("dead-letters list dead --max 1").get(0);
+        assertTrue(
+                first.endsWith("origin=jobs-1@0 group=g attempts=1 error=java.lang.IllegalStateException: odd\\njob"),
+                first);
+        assertTrue(succeed("dead-letters list dead --json").get(0).contains("\"deadLetter\":{\"topic\":\"jobs\""));
+
+        assertFails("dead-letters resend dead --to missing", 1, "offset=0");
+        assertFails("dead-letters resend jobs --to dead", 1, "not a dead letter");
+        assertEquals(List.of("resent 1, deleted 0 from dead"), succeed("dead-letters resend dead --max 1 --keep"));
+        assertEquals(List.of("resent 2, deleted 2 from dead"), succeed("dead-letters resend dead --max 2"));
+        assertEquals(List.of("resent 3, deleted 3 from dead"), succeed("dead-letters resend dead"));
+        assertEquals(List.of(), succeed("dead-letters list dead"));
+        assertEquals(
+                List.of("\t1", "\t1", "\t3", "\t5", "\t7", "\t9"),
+                succeed("consume jobs --partition 1 --from 5 --max 6 --with-headers"));
     }
 
     private void send(int number) {

@@ -1,6 +1,8 @@
 package io.tidemark.tools.cli;
 
 import io.tidemark.client.Acks;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -8,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -128,5 +131,15 @@ public final class KafkaOptions {
             case "end", "latest" -> "end";
             default -> text;
         };
+    }
+
+    /** Returns a position such as 2026-01-31T08:00:00Z in epoch milliseconds, or empty if it is not a time. */
+    public static OptionalLong timeMs(String text) {
+        try {
+            return OptionalLong.of(
+                    Math.max(0, OffsetDateTime.parse(text).toInstant().toEpochMilli()));
+        } catch (DateTimeParseException | ArithmeticException e) {
+            return OptionalLong.empty();
+        }
     }
 }

@@ -12,6 +12,7 @@ import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.Shutdown;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Properties;
 import java.util.Set;
@@ -54,9 +55,9 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
 
     @Option(
             names = "--from",
-            paramLabel = "beginning|end|OFFSET",
-            description =
-                    "The start position; an offset needs --partition (default: beginning, as with --from-beginning).")
+            paramLabel = "beginning|end|OFFSET|TIME",
+            description = "The start position (default: beginning, as with --from-beginning). An offset needs"
+                    + " --partition. Write a time as 2026-01-31T08:00:00Z.")
     private @Nullable String fromOption;
 
     private String from = BEGINNING;
@@ -176,10 +177,18 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         if (from.equals(BEGINNING) || from.equals(END)) {
             return;
         }
+        if (KafkaOptions.timeMs(from).isPresent()) {
+            if (group != null && partition == null) {
+                throw usageError("a member of a group starts at the group's offsets: from=" + from
+                        + "; move them with 'tidemark group reset-offsets --to TIME', or leave out --group");
+            }
+            return;
+        }
         boolean isOffset =
                 !from.isEmpty() && from.length() <= 18 && from.chars().allMatch(Character::isDigit);
         if (!isOffset) {
-            throw usageError("--from must be beginning, end or an offset: from=" + from);
+            throw usageError(
+                    "--from must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z: from=" + from);
         }
         if (partition == null) {
             throw usageError("an offset requires a partition: from=" + from + "; specify it with --partition");
@@ -191,6 +200,8 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
             consumer.seekToBeginning();
         } else if (from.equals(END)) {
             consumer.seekToEnd();
+        } else if (KafkaOptions.timeMs(from).isPresent()) {
+            consumer.seekToTime(Instant.ofEpochMilli(KafkaOptions.timeMs(from).getAsLong()));
         } else if (partition != null) {
             consumer.seek(topic, partition, Long.parseLong(from));
         }

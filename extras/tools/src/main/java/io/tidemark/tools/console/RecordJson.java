@@ -16,6 +16,11 @@ final class RecordJson {
     private RecordJson() {}
 
     static void print(PrintStream out, ConsumedRecord record) {
+        print(out, record, json -> {});
+    }
+
+    /** Also writes the fields of {@code extra}. */
+    static void print(PrintStream out, ConsumedRecord record, JsonText.Body extra) {
         JsonText.print(out, json -> {
             json.writeStartObject();
             json.writeStringField("topic", record.topic());
@@ -32,6 +37,7 @@ final class RecordJson {
                 json.writeEndObject();
             }
             json.writeEndArray();
+            extra.write(json);
             json.writeEndObject();
         });
     }

@@ -1,5 +1,5 @@
 /**
- * The {@code produce} and {@code consume} commands.
+ * The commands that write and print records: {@code produce}, {@code consume} and {@code dead-letters}.
  *
  * <p>Internal: not part of the API.
  */

@@ -10,8 +10,6 @@ import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.system.CommandFailure;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -144,12 +142,9 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
     }
 
     private long parseTime(String text) {
-        try {
-            return Math.max(0, OffsetDateTime.parse(text).toInstant().toEpochMilli());
-        } catch (DateTimeParseException | ArithmeticException e) {
-            throw usageError(
-                    "--to must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z: to=" + text);
-        }
+        return KafkaOptions.timeMs(text)
+                .orElseThrow(() -> usageError(
+                        "--to must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z: to=" + text));
     }
 
     private Set<TopicPartition> select(Admin admin, Set<TopicPartition> committed) {

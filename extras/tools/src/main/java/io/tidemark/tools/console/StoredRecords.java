@@ -1,0 +1,75 @@
+package io.tidemark.tools.console;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
+import io.tidemark.client.OffsetReset;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.Machine;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/** Reads the committed records that a topic has now, one partition after the other. */
+final class StoredRecords {
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+    private static final long SILENCE_SECONDS = 60;
+    private static final int RECORDS_PER_POLL = 500;
+
+    private StoredRecords() {}
+
+    /**
+     * Passes at most {@code max} records to the action, in lists from one partition.
+     *
+     * @param action returns whether it wants more
+     */
+    static void read(Client client, String topic, long max, Predicate<List<ConsumedRecord>> action) {
+        ConsumerConfig config = ConsumerConfig.builder()
+                .isolationLevel(IsolationLevel.READ_COMMITTED)
+                .autoOffsetReset(OffsetReset.EARLIEST)
+                .maxPollRecords(RECORDS_PER_POLL)
+                .build();
+        try (Consumer consumer = client.consumer(config)) {
+            List<TopicPartition> partitions = client.admin().describeTopic(topic).partitions().stream()
+                    .map(partition -> new TopicPartition(topic, partition.partition()))
+                    .toList();
+            // Records that are sent back can become dead letters again meanwhile.
+            Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
+            long left = max;
+            for (TopicPartition name : partitions) {
+                long end = Objects.requireNonNull(ends.get(name));
+                consumer.assign(List.of(name));
+                while (left > 0 && consumer.position(name) < end) {
+                    List<ConsumedRecord> records = next(consumer, name).stream()
+                            .filter(record -> record.offset() < end)
+                            .limit(left)
+                            .toList();
+                    left -= records.size();
+                    if (!records.isEmpty() && !action.test(records)) {
+                        return;
+                    }
+                }
+            }
+        }
+    }
+
+    /** Polls until the position has moved, which markers can cause without a record. */
+    private static List<ConsumedRecord> next(Consumer consumer, TopicPartition name) {
+        long position = consumer.position(name);
+        long startNs = Machine.nanoTime();
+        while (Machine.nanoTime() - startNs < TimeUnit.SECONDS.toNanos(SILENCE_SECONDS)) {
+            List<ConsumedRecord> records = consumer.poll(POLL_TIMEOUT);
+            if (consumer.position(name) != position) {
+                return records;
+            }
+        }
+        throw new CommandFailure("timed out reading: partition=" + name + ", offset=" + position
+                + "; check its leader with 'topic describe'");
+    }
+}
