@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-spring-boot-starter</artifactId>
   <name>Tidemark Spring Boot starter</name>
-  <description>Broker, client and state machine beans for Spring Boot 3 and 4</description>
+  <description>Broker, client, listener and state machine beans for Spring Boot 3 and 4</description>
   <properties>
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>

@@ -5,10 +5,12 @@ import io.tidemark.broker.BrokerHealth;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.MachineStatus;
 import io.tidemark.statemachine.Replicated;
+import io.tidemark.text.LogText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * The health of the broker or, without one, of the client's cluster, and of the state machines. Uses no class of
- * Actuator. Thread-safe.
+ * The health of the broker or, without one, of the client's cluster, and of the state machines and listeners.
+ * Uses no class of Actuator. Thread-safe.
  */
 final class HealthCheck {
     private static final long REPLY_WAIT_MS = 2000;
@@ -42,8 +44,53 @@ final class HealthCheck {
     static Supplier<Result> of(
             ObjectProvider<Broker> brokers, ObjectProvider<Client> clients, ObjectProvider<Replicated<?, ?>> machines) {
         Supplier<Result> base = of(brokers, clients);
-        return () -> withMachines(
-                base.get(), machines.stream().map(Replicated::status).toList());
+        return () -> withListeners(
+                withMachines(
+                        base.get(), machines.stream().map(Replicated::status).toList()),
+                clients.stream().flatMap(client -> client.listeners().stream()).toList());
+    }
+
+    private static String worse(String first, String second) {
+        return WORST_FIRST.indexOf(second) < WORST_FIRST.indexOf(first) ? second : first;
+    }
+
+    private static Result withListeners(Result base, List<ListenerStatus> listeners) {
+        if (listeners.isEmpty()) {
+            return base;
+        }
+        String worst = base.status();
+        List<Map<String, Object>> described = new ArrayList<>();
+        for (ListenerStatus listener : listeners) {
+            worst = worse(
+                    worst,
+                    switch (listener.state()) {
+                        case JOINING, RUNNING, CLOSED -> "UP";
+                        case STUCK -> "OUT_OF_SERVICE";
+                        case FAILED -> "DOWN";
+                    });
+            Map<String, Object> details = new LinkedHashMap<>();
+            details.put("topic", listener.topic());
+            details.put("group", listener.group());
+            details.put("state", listener.state().name());
+            details.put("partitions", listener.partitions().size());
+            details.put(
+                    "failures",
+                    listener.failures().stream().map(HealthCheck::describe).toList());
+            described.add(details);
+        }
+        Map<String, Object> details = new LinkedHashMap<>(base.details());
+        details.put("listeners", described);
+        return new Result(worst, details);
+    }
+
+    private static Map<String, Object> describe(ListenerStatus.Failure failure) {
+        Map<String, Object> details = new LinkedHashMap<>();
+        details.put("partition", failure.partition());
+        details.put("offset", failure.offset());
+        details.put("attempts", failure.attempts());
+        details.put("stuck", failure.isStuck());
+        details.put("error", LogText.escape(failure.error()));
+        return details;
     }
 
     private static Result withMachines(Result base, List<MachineStatus> machines) {
@@ -58,7 +105,7 @@ final class HealthCheck {
                 case STARTING, RESTORING, REPLAYING, UNAVAILABLE -> "OUT_OF_SERVICE";
                 case DIVERGED, STOPPED, CLOSED -> "DOWN";
             };
-            worst = WORST_FIRST.indexOf(status) < WORST_FIRST.indexOf(worst) ? status : worst;
+            worst = worse(worst, status);
             Map<String, Object> details = new LinkedHashMap<>();
             details.put("name", machine.name());
             details.put("state", machine.state().name());

@@ -5,6 +5,7 @@ import io.tidemark.client.Client;
 import io.tidemark.statemachine.Replicated;
 import io.tidemark.statemachine.StateMachine;
 import java.util.function.Consumer;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -46,11 +47,13 @@ public final class TidemarkMachineAutoConfiguration {
                 broker == null ? Replicated.builder(name, client) : Replicated.builder(name, broker);
         builder.strictResults(properties.hasStrictResults());
         customizers.orderedStream().forEach(customizer -> customizer.accept(builder));
-        return start(builder, machine, new MachineCodecs(beans, machine));
+        return start(builder, machine, beans);
     }
 
     private static <C, R> Replicated<C, R> start(
-            Replicated.Builder builder, StateMachine<C, R> machine, MachineCodecs codecs) {
-        return builder.start(machine, codecs.ofParameter(0), codecs.ofParameter(1));
+            Replicated.Builder builder, StateMachine<C, R> machine, BeanFactory beans) {
+        Class<?> type = AopProxyUtils.ultimateTargetClass(machine);
+        Codecs codecs = new Codecs(beans, type.getClassLoader());
+        return builder.start(machine, codecs.<C>ofMachine(type, 0), codecs.<R>ofMachine(type, 1));
     }
 }

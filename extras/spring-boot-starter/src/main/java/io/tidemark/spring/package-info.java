@@ -1,4 +1,4 @@
-/** Auto-configuration for Spring Boot 3 and 4. The properties and the bean names are API. */
+/** Auto-configuration for Spring Boot 3 and 4. The public types, the properties and the bean names are API. */
 @NullMarked
 package io.tidemark.spring;
 

@@ -148,8 +148,8 @@ final class TidemarkMachineAutoConfigurationTest {
         withShop().withUserConfiguration(OwnBeans.class).run(context -> {
             assertEquals(
                     "constant",
-                    new MachineCodecs(context, new Shop())
-                            .<Sell>ofParameter(0)
+                    new Codecs(context, null)
+                            .<Sell>ofMachine(Shop.class, 0)
                             .decode(new byte[0])
                             .item());
             assertThrows(

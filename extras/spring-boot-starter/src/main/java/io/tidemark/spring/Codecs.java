@@ -1,0 +1,134 @@
+package io.tidemark.spring;
+
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
+import io.tidemark.statemachine.StateMachine;
+import java.lang.reflect.Type;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+
+/** Finds the codecs of state machines and topics: a bean of the application, or else JSON from its Jackson. */
+final class Codecs {
+    private final BeanFactory beans;
+    private final @Nullable ClassLoader loader;
+
+    /** A type argument that a type gives to one of its generic supertypes. */
+    private record Argument(Type owner, Class<?> generic, int index) {}
+
+    Codecs(BeanFactory beans, @Nullable ClassLoader loader) {
+        this.beans = beans;
+        this.loader = loader;
+    }
+
+    /** Returns the codec for a type parameter of {@link StateMachine}. */
+    <T> ValueCodec<T> ofMachine(Class<?> machineClass, int index) {
+        ResolvableType type =
+                ResolvableType.forClass(StateMachine.class, machineClass).getGeneric(index);
+        if (type.resolve(Object.class) == Object.class) {
+            throw new InvalidPropertiesException("the StateMachine bean does not name the types of its commands and"
+                    + " results: class=" + machineClass.getName() + "; name them where it implements StateMachine,"
+                    + " or define the Replicated bean yourself");
+        }
+        ValueCodec<T> own = bean(type);
+        return own != null
+                ? own
+                : json("the state machine", type, new Argument(machineClass, StateMachine.class, index));
+    }
+
+    /** Returns the codec of the {@link Topic} bean with this name, or null. */
+    @Nullable
+    ValueCodec<?> ofTopic(String name) {
+        Topic<?> topic = beans.<Topic<?>>getBeanProvider(ResolvableType.forClass(Topic.class)).stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElse(null);
+        return topic == null ? null : topic.codec();
+    }
+
+    /** Returns the codec for the values of a topic. Text and bytes are not JSON. */
+    ValueCodec<?> ofValues(ResolvableType type) {
+        ValueCodec<?> own = inheritedBean(type);
+        if (own != null) {
+            return own;
+        } else if (type.resolve() == String.class) {
+            return ValueCodec.utf8();
+        } else if (type.resolve() == byte[].class) {
+            return ValueCodec.bytes();
+        }
+        Type owner = ResolvableType.forClassWithGenerics(ValueCodec.class, type).getType();
+        return json("the topic", type, new Argument(owner, ValueCodec.class, 0));
+    }
+
+    private <T> @Nullable ValueCodec<T> bean(ResolvableType type) {
+        return beans.<ValueCodec<T>>getBeanProvider(ResolvableType.forClassWithGenerics(ValueCodec.class, type))
+                .getIfAvailable();
+    }
+
+    /** A sender knows only the class of a value, whereas the listener may name its interface. */
+    private @Nullable ValueCodec<?> inheritedBean(ResolvableType type) {
+        if (type.resolve(Object.class) == Object.class) {
+            return null;
+        }
+        ValueCodec<?> found = bean(type);
+        for (ResolvableType parent : type.getInterfaces()) {
+            found = found != null ? found : inheritedBean(parent);
+        }
+        return found != null ? found : inheritedBean(type.getSuperType());
+    }
+
+    private <T> ValueCodec<T> json(String user, ResolvableType type, Argument argument) {
+        boolean has2 = ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", loader);
+        boolean has3 = ClassUtils.isPresent("tools.jackson.databind.ObjectMapper", loader);
+        if (has3 && (Jackson3.bean(beans) != null || !has2 || Jackson2.bean(beans) == null)) {
+            return Jackson3.codec(beans, argument);
+        }
+        if (has2) {
+            return Jackson2.codec(beans, argument);
+        }
+        throw new InvalidPropertiesException(user + " has no codec: type=" + type
+                + "; add Jackson, as with spring-boot-starter-json, or define a ValueCodec bean for the type");
+    }
+
+    private static <T> T orElse(@Nullable T bean, Supplier<T> otherwise) {
+        return bean != null ? bean : otherwise.get();
+    }
+
+    /** Loaded only if the application has this version, as with Spring Boot 3. */
+    private static final class Jackson2 {
+        private Jackson2() {}
+
+        static com.fasterxml.jackson.databind.@Nullable ObjectMapper bean(BeanFactory beans) {
+            return beans.getBeanProvider(com.fasterxml.jackson.databind.ObjectMapper.class)
+                    .getIfUnique();
+        }
+
+        static <T> ValueCodec<T> codec(BeanFactory beans, Argument argument) {
+            var mapper = orElse(bean(beans), com.fasterxml.jackson.databind.ObjectMapper::new);
+            var resolved = mapper.getTypeFactory()
+                    .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
+            var reader = mapper.readerFor(resolved);
+            return ValueCodec.of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
+        }
+    }
+
+    /** The same for Spring Boot 4. */
+    private static final class Jackson3 {
+        private Jackson3() {}
+
+        static tools.jackson.databind.@Nullable ObjectMapper bean(BeanFactory beans) {
+            return beans.getBeanProvider(tools.jackson.databind.ObjectMapper.class)
+                    .getIfUnique();
+        }
+
+        static <T> ValueCodec<T> codec(BeanFactory beans, Argument argument) {
+            var mapper = orElse(bean(beans), tools.jackson.databind.ObjectMapper::new);
+            var resolved = mapper.getTypeFactory()
+                    .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
+            var reader = mapper.readerFor(resolved);
+            return ValueCodec.of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.tidemark.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.springframework.aot.hint.annotation.Reflective;
+
+/**
+ * Makes a bean's method the handler of a {@link io.tidemark.client.Listener}. The method takes the decoded value, which
+ * is null for a tombstone, or a {@link io.tidemark.client.Message} of it. It returns nothing, or a future that the
+ * listener waits for.
+ *
+ * <p>Each text may contain <code>${...}</code> placeholders. An empty one selects the default of {@link
+ * io.tidemark.client.Listener.Builder}, which also explains the settings.
+ */
+@Documented
+@Reflective
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+public @interface TidemarkListener {
+    /** The topic to read. */
+    String topic();
+
+    /** The consumer group. */
+    String group();
+
+    /** How many partitions are handled at the same time. */
+    String workers() default "";
+
+    /** How often a record is tried before it becomes a dead letter, or counts as stuck. */
+    String attempts() default "";
+
+    /** The pause after the first attempt, such as {@code 100ms}. */
+    String backoff() default "";
+
+    /** The topic for dead letters. Without one, no record is ever skipped. */
+    String deadLetters() default "";
+
+    /** Whether the offset and what the method sends through {@link TidemarkTemplate} form a transaction. */
+    boolean transactional() default false;
+
+    /** The name of the {@link java.util.concurrent.Executor} bean that runs the method. */
+    String executor() default "";
+
+    /** How long a shutdown or a rebalance waits for the method, such as {@code 1m}. */
+    String stopTimeout() default "";
+}

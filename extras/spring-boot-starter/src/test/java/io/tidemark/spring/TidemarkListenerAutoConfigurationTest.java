@@ -1,0 +1,234 @@
+package io.tidemark.spring;
+
+import static io.tidemark.watchdog.TestDeadline.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationHandler;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.ReceiverContext;
+import io.micrometer.observation.transport.SenderContext;
+import io.tidemark.client.Client;
+import io.tidemark.client.Listener;
+import io.tidemark.client.Message;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.scheduling.annotation.Async;
+
+/** Listener methods, the template and topic beans, on an embedded broker. */
+final class TidemarkListenerAutoConfigurationTest {
+    @TempDir
+    Path directory;
+
+    record Order(String id, int cents) {}
+
+    static class Orders {
+        final List<Object> seen = new CopyOnWriteArrayList<>();
+
+        @Bean
+        static NewTopic ordersTopic() {
+            return NewTopic.builder("orders").partitions(1).replicationFactor(1).build();
+        }
+
+        @Bean
+        static NewTopic receiptsTopic() {
+            return NewTopic.builder("receipts")
+                    .partitions(1)
+                    .replicationFactor(1)
+                    .build();
+        }
+    }
+
+    static class Billing extends Orders {
+        @TidemarkListener(topic = "orders", group = "${group:billing}", attempts = "2", backoff = "1ms")
+        void on(List<Order> orders) {
+            if (orders != null && orders.get(0).cents() < 0) {
+                throw new IllegalStateException("negative amount");
+            }
+            seen.add(orders == null ? "tombstone" : orders.get(0));
+        }
+    }
+
+    static class Relay extends Orders {
+        private final TidemarkTemplate template;
+
+        Relay(TidemarkTemplate template) {
+            this.template = template;
+            template.send("orders", "early", new Order("early", 1)).join();
+        }
+
+        @TidemarkListener(topic = "orders", group = "relay", backoff = "1ms", executor = "pool")
+        CompletableFuture<?> on(Message<Order> message) {
+            template.send("receipts", null, message.value().id() + message.attempt())
+                    .join();
+            return message.attempt() == 1
+                    ? CompletableFuture.failedFuture(new IOException("busy"))
+                    : CompletableFuture.completedFuture(true);
+        }
+
+        @TidemarkListener(topic = "receipts", group = "mail")
+        void onReceipt(String receipt) {
+            seen.add(receipt);
+        }
+
+        @Bean
+        static Executor pool() {
+            return task -> new Thread(task).start();
+        }
+    }
+
+    static class Transactional {
+        @Bean
+        Consumer<Listener.Builder<?>> transactional() {
+            return Listener.Builder::transactional;
+        }
+    }
+
+    static class OwnCodec extends Orders {
+        @Bean
+        static Topic<Order> topic() {
+            return Topic.of("orders", ValueCodec.of(order -> new byte[] {7}, bytes -> new Order("own", bytes[0])));
+        }
+
+        @TidemarkListener(topic = "orders", group = "own")
+        void on(Order order) {
+            seen.add(order);
+        }
+    }
+
+    static class Detached {
+        @Async
+        @TidemarkListener(topic = "orders", group = "g")
+        void on(Order order) {}
+    }
+
+    static class Unresolved {
+        @TidemarkListener(topic = "orders", group = "${missing}")
+        void on(Order order) {}
+    }
+
+    private ApplicationContextRunner with(Class<?>... beans) {
+        return new ApplicationContextRunner()
+                .withClassLoader(new FilteredClassLoader("org.springframework.boot.health"))
+                .withConfiguration(AutoConfigurations.of(
+                        TidemarkAutoConfiguration.class,
+                        TidemarkListenerAutoConfiguration.class,
+                        TidemarkActuatorAutoConfiguration.class))
+                .withUserConfiguration(beans)
+                .withPropertyValues(
+                        "tidemark.broker-id=1", "tidemark.data-directory=" + directory, "tidemark.coordination=local:");
+    }
+
+    private static void awaitSeen(ApplicationContext context, Object... values) {
+        List<Object> seen = context.getBean(Orders.class).seen;
+        await("the values", () -> seen.size() >= values.length);
+        assertEquals(List.of(values), seen);
+    }
+
+    @Test
+    void shouldDecodeJsonAndNameAStuckRecordInTheHealth() {
+        with(Billing.class).run(context -> {
+            TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
+            template.send("orders", "a", List.of(new Order("a", 1))).join();
+            template.send("orders", "a", null).join();
+            awaitSeen(context, new Order("a", 1), "tombstone");
+            HealthIndicator health = context.getBean(HealthIndicator.class);
+            assertEquals("UP", health.health().getStatus().getCode());
+
+            template.send("orders", "b", List.of(new Order("b", -1))).join();
+            await("the health", () -> health.health().getStatus().getCode().equals("OUT_OF_SERVICE"));
+            String details = health.health().getDetails().get("listeners").toString();
+            assertTrue(details.matches(".*billing.*STUCK.*partition=0, offset=2.*negative amount.*"), details);
+
+            context.stop();
+            assertEquals(List.of(), context.getBean(Client.class).listeners());
+            assertEquals(
+                    List.of(),
+                    context.getBean(Client.class)
+                            .admin()
+                            .describeConsumerGroup("billing")
+                            .members());
+        });
+    }
+
+    @Test
+    void shouldSendAtOnceOutsideATransaction() {
+        with(Relay.class).run(context -> awaitSeen(context, "early1", "early2"));
+    }
+
+    @Test
+    void shouldDropTheSendsOfAFailedAttemptInATransaction() {
+        with(Relay.class, Transactional.class).run(context -> awaitSeen(context, "early2"));
+    }
+
+    @Test
+    void shouldUseTheCodecOfATopicBeanAndContinueTheSendersTrace() {
+        List<String> parents = new CopyOnWriteArrayList<>();
+        ObservationRegistry registry = ObservationRegistry.create();
+        registry.observationConfig().observationHandler(new Propagation(parents));
+        with(OwnCodec.class).withBean(ObservationRegistry.class, () -> registry).run(context -> {
+            context.getBean(TidemarkTemplate.class)
+                    .send("orders", null, new Order("a", 1))
+                    .join();
+
+            awaitSeen(context, new Order("own", 7));
+            assertEquals(List.of("process orders after send orders"), parents);
+        });
+    }
+
+    /** Carries the name of the sender's observation in a header, as Micrometer Tracing carries its span. */
+    record Propagation(List<String> parents) implements ObservationHandler<Observation.Context> {
+        @Override
+        public void onStart(Observation.Context context) {
+            if (context instanceof SenderContext<?> sender) {
+                inject(sender);
+            } else if (context instanceof ReceiverContext<?> receiver) {
+                parents.add(context.getContextualName() + " after " + extract(receiver));
+            }
+        }
+
+        private static <C> void inject(SenderContext<C> context) {
+            context.getSetter().set(context.getCarrier(), "traceparent", context.getContextualName());
+        }
+
+        private static <C> String extract(ReceiverContext<C> context) {
+            return context.getGetter().get(context.getCarrier(), "traceparent");
+        }
+
+        @Override
+        public boolean supportsContext(Observation.Context context) {
+            return true;
+        }
+    }
+
+    @Test
+    void shouldNameAMethodThatCannotBeAListener() {
+        assertStartFails(with(Detached.class), "Detached.on; it must finish its work");
+        assertStartFails(with(Unresolved.class), "a placeholder has no value");
+        assertStartFails(with(OwnCodec.class).withPropertyValues("tidemark.broker-enabled=false"), "needs a broker");
+    }
+
+    private static void assertStartFails(ApplicationContextRunner runner, String text) {
+        runner.run(context -> {
+            String message = context.getStartupFailure().getCause().getMessage();
+            assertTrue(message.contains(text), message);
+        });
+    }
+}
