@@ -10,8 +10,10 @@
   </parent>
   <artifactId>tidemark-examples</artifactId>
   <name>Tidemark examples</name>
-  <description>A work queue, an event store, a replicated map, an inventory service and the restore of a log</description>
+  <description>An order service, a work queue, an event store, a replicated map, an inventory service and the restore of a log</description>
   <properties>
+    <!-- Spring's classes carry annotations of libraries that are absent here. -->
+    <javac.lint>-Xlint:all,-processing,-classfile</javac.lint>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
@@ -26,6 +28,16 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-statemachine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-autoconfigure</artifactId>
+      <version>4.2.0</version>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

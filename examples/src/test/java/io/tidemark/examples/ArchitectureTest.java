@@ -17,7 +17,9 @@ final class ArchitectureTest {
             .resideInAnyPackage(
                     "java..",
                     "org.jspecify..",
-                    "io.tidemark.examples",
+                    "org.springframework..",
+                    "io.tidemark.examples..",
+                    "io.tidemark.spring",
                     "io.tidemark.broker",
                     "io.tidemark.client",
                     "io.tidemark.log",
