@@ -113,7 +113,12 @@ final class Backlog {
 
     /** Pauses the partition when its backlog has reached the limit, and resumes it at half of that. */
     void limit(Consumer consumer, long bytesMax, long nowNs) {
-        pause(consumer, bytes >= (isPaused ? bytesMax / 2 : bytesMax) || readFailure != null || isBackingOff(nowNs));
+        pause(consumer, hasEnough(isPaused ? bytesMax / 2 : bytesMax) || readFailure != null || isBackingOff(nowNs));
+    }
+
+    /** Records behind a failing one would only take memory from the other partitions. */
+    boolean hasEnough(long bytesMax) {
+        return bytes >= bytesMax || (bytes > 0 && retry != null);
     }
 
     void pause(Consumer consumer, boolean value) {

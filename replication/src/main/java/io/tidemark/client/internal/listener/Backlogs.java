@@ -136,7 +136,7 @@ final class Backlogs implements RecordHandler {
         if (isFull()) {
             // Ends the poll. A pause would let the consumer discard what it has fetched.
             Objects.requireNonNull(consumer).wakeup();
-        } else if (backlog.bytes() >= partitionBytes || usedBytes >= shareBytes) {
+        } else if (backlog.hasEnough(partitionBytes) || usedBytes >= shareBytes) {
             backlog.pause(Objects.requireNonNull(consumer), true);
         }
     }
