@@ -52,6 +52,10 @@ class GroupLagTest extends ListenerCase {
             client.admin().alterConsumerGroupOffsets("g", Map.of(FIRST, new OffsetAndMetadata(1)));
             metrics.await(1, "group.lag.records", "partition", "0");
         }
+        client.admin().createTopic("later", 1, 1);
+        producer.send("later", null, new byte[1]).join();
+        client.admin().alterConsumerGroupOffsets("g", Map.of(new TopicPartition("later", 0), new OffsetAndMetadata(0)));
+        metrics.await(1, "group.lag.records", "topic", "later");
     }
 
     @Test

@@ -6,8 +6,10 @@ import io.tidemark.client.internal.ClusterReader;
 import io.tidemark.client.internal.Lag;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.agrona.concurrent.EpochClock;
@@ -99,8 +101,7 @@ public final class ClusterSampler {
         try {
             Client client = clients.get();
             try {
-                RecordEnds recordEnds =
-                        new RecordEnds((ranges, timeout) -> Lag.recordEnds(client, ranges, timeout), clock);
+                RecordEnds recordEnds = new RecordEnds(this::findRecordEnds, clock);
                 do {
                     runner.step();
                     sample(ClusterReader.of(client), recordEnds);
@@ -111,6 +112,19 @@ public final class ClusterSampler {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** A client that has read a topic refreshes only such topics, whereas the sampler's own must see all. */
+    private Map<TopicPartition, Long> findRecordEnds(Map<TopicPartition, Lag.Range> ranges, Duration timeout) {
+        if (ranges.isEmpty()) {
+            return Map.of();
+        }
+        Client reader = clients.get();
+        try {
+            return Lag.recordEnds(reader, ranges, timeout);
+        } finally {
+            reader.close(Duration.ZERO);
         }
     }
 
