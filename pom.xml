@@ -40,6 +40,7 @@
     <module>coordination-etcd</module>
     <module>replication</module>
     <!-- Optional libraries. -->
+    <module>extras/coordination-postgres</module>
     <module>extras/kafka</module>
     <module>extras/micrometer</module>
     <module>extras/remote-s3</module>
@@ -175,6 +176,17 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-coordination-postgres</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-coordination-postgres</artifactId>
+        <version>${project.version}</version>
+        <classifier>fixtures</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-replication</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -256,6 +268,23 @@
             <artifactId>logback-classic</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>42.7.15</version>
+        <exclusions>
+          <!-- Only annotations, in another version than the one that gRPC's Guava brings. -->
+          <exclusion>
+            <groupId>org.checkerframework</groupId>
+            <artifactId>checker-qual</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.zaxxer</groupId>
+        <artifactId>HikariCP</artifactId>
+        <version>7.1.0</version>
       </dependency>
       <dependency>
         <groupId>io.etcd</groupId>

@@ -31,6 +31,11 @@ public final class Coordinations {
      * @throws IllegalArgumentException if the string is not a URI
      */
     public static URI parse(String uri) {
+        // Users paste their application's connection string, and callers quote the URI in logs and errors.
+        if (uri.matches("(?is)\\s*(jdbc:postgres.*|postgres(ql)?:.*password=.*|postgresql:.*//[^?]*@.*)")) {
+            throw new IllegalArgumentException("not a coordination URI: it is a JDBC URL or contains credentials; use"
+                    + " postgresql://HOST:5432/DATABASE/CLUSTER, and give the user and password in a credentials file");
+        }
         try {
             return new URI(uri.equals("local:") ? "local:memory" : LocalUri.quote(uri));
         } catch (URISyntaxException malformed) {

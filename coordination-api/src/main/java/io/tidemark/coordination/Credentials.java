@@ -13,7 +13,7 @@ import java.util.Objects;
 public record Credentials(String user, Secret password, Method method) {
     /** An authentication method. */
     public enum Method {
-        /** Native password authentication: ZooKeeper's {@code digest} scheme or an etcd user. */
+        /** Native password authentication: ZooKeeper's {@code digest} scheme, an etcd user or a PostgreSQL role. */
         PASSWORD,
         /** SASL with DIGEST-MD5, on ZooKeeper only. */
         SASL

@@ -20,7 +20,10 @@ public interface CoordinationFixture extends AutoCloseable {
     /** How much later than its time to live the service may end a session that is not renewed. */
     Duration expirySlack();
 
-    /** Makes the service unreachable for one client and all its sessions, until {@link #heal}. */
+    /**
+     * Makes the service unreachable for one client and all its sessions, until {@link #heal}. After {@link
+     * #dropNextRequest}, it first waits until the client has sent that request.
+     */
     void cutOff(Coordination client);
 
     /** Ends {@link #cutOff}. */

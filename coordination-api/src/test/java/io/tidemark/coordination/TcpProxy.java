@@ -7,9 +7,12 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /** A loopback TCP proxy that can close connections, or delay or drop their traffic while they stay open. */
 public final class TcpProxy implements AutoCloseable {
@@ -21,6 +24,7 @@ public final class TcpProxy implements AutoCloseable {
     private final Gate requests = new Gate();
     private final Gate replies = new Gate();
     private final AtomicLong lostRequestBytes = new AtomicLong();
+    private final AtomicReference<@Nullable Trigger> trigger = new AtomicReference<>();
     private volatile boolean refusing;
     private volatile boolean losingRequests;
     private volatile boolean closed;
@@ -66,6 +70,19 @@ public final class TcpProxy implements AutoCloseable {
     /** Takes requests and never passes them on, until {@link #heal}. */
     public void loseRequests() {
         losingRequests = true;
+    }
+
+    /**
+     * Begins a fault, such as {@link #loseRequests}, when the next request that contains an ASCII text arrives. The
+     * fault then applies to that request, and not to the client's background traffic before it.
+     */
+    public void onRequest(String text, Runnable fault) {
+        trigger.set(new Trigger(text, fault));
+    }
+
+    /** Returns whether the request of {@link #onRequest} has yet to arrive. */
+    public boolean awaitsRequest() {
+        return trigger.get() != null;
     }
 
     /** How many bytes of requests were lost so far. */
@@ -129,6 +146,13 @@ public final class TcpProxy implements AutoCloseable {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+                Trigger next = trigger.get();
+                if (gate == requests
+                        && next != null
+                        && new String(chunk, 0, count, StandardCharsets.ISO_8859_1).contains(next.text())) {
+                    next.fault().run();
+                    trigger.set(null);
+                }
                 gate.pass();
                 if (losingRequests && gate == requests) {
                     lostRequestBytes.addAndGet(count);
@@ -166,6 +190,8 @@ public final class TcpProxy implements AutoCloseable {
         thread.setDaemon(true);
         thread.start();
     }
+
+    private record Trigger(String text, Runnable fault) {}
 
     /** Something that waits for the network. */
     private interface Task {

@@ -1,0 +1,145 @@
+package io.tidemark.coordination.postgres;
+
+import static io.tidemark.coordination.ContractCase.committed;
+import static io.tidemark.coordination.postgres.Clients.assertSays;
+import static io.tidemark.coordination.postgres.Clients.create;
+
+import io.tidemark.coordination.AccessDeniedException;
+import io.tidemark.coordination.Await;
+import io.tidemark.coordination.ConnectionLostException;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.Credentials;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.RejectionContract;
+import io.tidemark.coordination.Secret;
+import io.tidemark.coordination.SecretLeaks;
+import io.tidemark.coordination.TestIdentity;
+import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.TlsStore;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** SCRAM logins over mutual TLS. No password may appear in a log or an error. */
+@Tag("slow")
+@Isolated
+class PostgresSecurityTest extends RejectionContract {
+    private static final String PASSWORD = "c0rrect &h%rse ü";
+    private static final String WRONG = "wr0ng-battery";
+
+    private volatile String password = PASSWORD;
+    private TestServer server;
+    private TestIdentity authority;
+    private TestIdentity own;
+    private TestIdentity valid;
+    private TestIdentity expired;
+    private SecretLeaks leaks;
+
+    @BeforeAll
+    void start(@TempDir Path directory) throws IOException {
+        server = TestServer.create(
+                directory, "ssl = on", "ssl_ca_file = 'ca.crt'", "password_encryption = scram-sha-256");
+        authority = TestIdentity.authority(directory, "ca");
+        TestIdentity identity = authority.issue("server", "ip:127.0.0.1", false);
+        valid = authority.issue("client", "dns:client", false);
+        expired = authority.issue("expired", "dns:client", true);
+        own = new TestIdentity(directory, "own").replaceWith(valid);
+        server.write("ca.crt", Files.readString(authority.certificatePem()));
+        server.write("server.crt", Files.readString(identity.certificatePem()));
+        server.write("server.key", Files.readString(identity.keyPem()));
+        Files.setPosixFilePermissions(
+                server.postgres.data().resolve("server.key"), PosixFilePermissions.fromString("rw-------"));
+        server.write(
+                "pg_hba.conf",
+                "hostssl all tidemark 127.0.0.1/32 scram-sha-256\nhost all postgres 127.0.0.1/32 trust\n");
+        server.start().sql("ALTER ROLE tidemark PASSWORD '" + PASSWORD + "'");
+        leaks = SecretLeaks.watch(PASSWORD, WRONG);
+    }
+
+    @AfterAll
+    void stop() {
+        if (leaks != null) {
+            leaks.close();
+            server.close();
+            leaks.assertNone();
+        }
+    }
+
+    private TlsConfig tls() {
+        return TlsConfig.ofTrust(TlsStore.of(authority.certificatePem())).withKey(TlsStore.of(own.bothPem()));
+    }
+
+    private Coordination open(String host, TlsConfig tls, CoordinationConfig.Builder config) {
+        return Coordinations.open(
+                "postgresql://" + host + ":" + server.port() + "/tidemark",
+                config.credentials(Credentials.password("tidemark", Secret.from(() -> password)))
+                        .tls(tls)
+                        .build());
+    }
+
+    @Override
+    protected Coordination openClient(CoordinationConfig.Builder config) {
+        return open("127.0.0.1", tls(), config);
+    }
+
+    @Override
+    protected void reconnect(Coordination client) {
+        server.sql("SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'tidemark'");
+    }
+
+    @Override
+    protected List<Fault> rejections() {
+        return List.of(
+                new Fault("a wrong password", () -> password = WRONG, () -> password = PASSWORD),
+                new Fault("an expired certificate", () -> own.replaceWith(expired), () -> own.replaceWith(valid)),
+                new Fault(
+                        "revoked permissions",
+                        () -> server.sql("REVOKE ALL ON ALL TABLES IN SCHEMA public FROM tidemark"),
+                        () -> server.sql("GRANT ALL ON ALL TABLES IN SCHEMA public TO tidemark")));
+    }
+
+    @Test
+    void shouldVerifyTheServer() {
+        TlsConfig otherAuthority = TlsConfig.ofTrust(TlsStore.of(valid.certificatePem()));
+        try (Coordination otherName = open("localhost", tls(), Clients.patient());
+                Coordination untrusted = open("127.0.0.1", otherAuthority, Clients.patient());
+                Coordination anyName = open("localhost", tls().withoutHostnameCheck(), Clients.patient())) {
+            for (Coordination client : List.of(otherName, untrusted)) {
+                assertSays("TLS handshake", Await.failure(AccessDeniedException.class, client.commit(create("/no"))));
+            }
+            committed(anyName.commit(create("/yes")));
+        }
+    }
+
+    @Test
+    void shouldNotQuoteTheUrlOfADataSource() {
+        DataSource failing = (DataSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {DataSource.class}, (proxy, method, arguments) -> {
+                    throw new SQLException("No driver for jdbc:pg://app:" + WRONG + "@db/shop?password=" + WRONG);
+                });
+        CoordinationConfig config = CoordinationConfig.builder()
+                .operationTimeout(Duration.ofSeconds(2))
+                .build();
+        try (Coordination client = PostgresCoordination.open(failing, "c", config)) {
+            Throwable failure = Await.failure(ConnectionLostException.class, client.get(Key.ROOT, ReadMode.LOCAL));
+            assertSays("No driver for", failure);
+            leaks.check(failure);
+        }
+        leaks.assertNone();
+    }
+}
