@@ -23,14 +23,7 @@ final class Store {
     private static final String HEAD = " FROM tidemark_head(?, ?, ?) h LEFT JOIN ";
     private static final String ROWS = "SELECT h.*, k.key, k.value, k.created, k.modified, k.token, k.session" + HEAD;
     private static final String KEYS = ROWS + "(SELECT * FROM tidemark_keys WHERE cluster = ? AND %s) k ON true";
-
-    /** A deleted key has no value. A key that was changed several times appears once. */
-    private static final String CHANGES = ROWS + """
-            (SELECT c.key, value, created, c.modified, token, session
-                FROM (SELECT key, max(revision) modified FROM tidemark_history, unnest(keys) key
-                    WHERE cluster = ? AND revision > ? AND key || '/' ^@ ANY (?::text[]) GROUP BY key) c
-                LEFT JOIN LATERAL (SELECT * FROM tidemark_keys WHERE cluster = ? AND key = c.key LIMIT 1) s ON true
-            ) k ON true""";
+    private static final String CHANGES = ROWS + "tidemark_changes(?, ?, ?::text[]) k ON true";
 
     private static final String SESSIONS = "SELECT h.*, extract(epoch FROM pg_postmaster_start_time())::text, s.id,"
             + " s.token, s.remaining_ms, abs(extract(epoch FROM now() - s.renewed)) * 1000 > s.remaining_ms" + HEAD
@@ -121,7 +114,7 @@ final class Store {
     /** Reads the present state of the keys in some subtrees that have changed after a revision. */
     Rows changes(Link link, List<Key> dirs, long after) {
         String[] paths = dirs.stream().map(dir -> location.path(dir) + "/").toArray(String[]::new);
-        return read(link, CHANGES, List.of(location.cluster(), after, paths, location.cluster()));
+        return read(link, CHANGES, List.of(location.cluster(), after, paths));
     }
 
     private Rows read(Link link, String sql, List<?> parameters) {

@@ -50,6 +50,18 @@ BEGIN
     END IF;
 END $$;
 
+-- Returns the present state of the keys below some directories that have changed after a revision. A deleted key has no
+-- value. This is a function so that the server plans it only once.
+CREATE FUNCTION tidemark_changes(cluster_name text, after bigint, dirs text[]) RETURNS SETOF tidemark_keys
+LANGUAGE plpgsql STABLE ROWS 10
+SET search_path FROM CURRENT SET enable_seqscan = off SET plan_cache_mode = force_generic_plan AS $$
+BEGIN
+    RETURN QUERY SELECT cluster_name, c.key, k.value, k.created, c.modified, k.token, k.session
+        FROM (SELECT key, max(revision) modified FROM tidemark_history, unnest(keys) key
+            WHERE cluster = cluster_name AND revision > after AND key || '/' ^@ ANY (dirs) GROUP BY key) c
+        LEFT JOIN LATERAL (SELECT * FROM tidemark_keys WHERE cluster = cluster_name AND key = c.key LIMIT 1) k ON true;
+END $$;
+
 -- Applies transactions in order, and commits them together. The arrays from "kinds" on have one element per operation,
 -- and "ends" has the last index of each transaction. Transaction n writes the token new_token + n. Its result is
 -- "COMMITTED revision", or the kind of its conflict and the index of the operation.
@@ -73,6 +85,7 @@ BEGIN
     SET LOCAL client_min_messages = warning;
     -- A plan that was cached while a table was small must not scan it later.
     SET LOCAL enable_seqscan = off;
+    SET LOCAL plan_cache_mode = force_generic_plan;
     IF current_setting('synchronous_commit') <> 'remote_apply' THEN
         SET LOCAL synchronous_commit = on;
     END IF;
