@@ -383,6 +383,10 @@ public final class BrokerSession {
         }
         try {
             String problem = storeProblem(clusterId, found);
+            if (problem != null && hasRegistered && directory.clusterId().equals(Optional.of(clusterId))) {
+                stopOtherBrokers(current, problem);
+                return;
+            }
             if (problem != null) {
                 reject(problem);
                 return;
@@ -423,6 +427,19 @@ public final class BrokerSession {
                 ? RollbackDetector.compare(MetadataKeys.brokerCheckpoint(id), found.checkpoint(), saved.sequence())
                 : RollbackDetector.compare(
                         MetadataKeys.brokerIncarnation(id), found.incarnation(), saved.incarnation());
+    }
+
+    /**
+     * Resets the checkpoints in a store that has gone back under this running broker, and then rejects it. A broker
+     * that was down meanwhile has no evidence of its own, and would lead with a log that lacks acknowledged records
+     * (R17).
+     */
+    private void stopOtherBrokers(int current, String problem) {
+        RollbackDetector.resetCheckpoints(coordination, calls, profile.brokerId(), () -> {
+            if (current == attempt) {
+                reject(problem);
+            }
+        });
     }
 
     private void createCluster(int current, Session with) {

@@ -13,6 +13,8 @@ import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.StoreRollback;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -71,6 +73,26 @@ public final class RollbackDetector {
         return stored < confirmed
                 ? StoreRollback.message("key=" + key + ", stored=" + stored + ", expected=" + confirmed)
                 : null;
+    }
+
+    /** Sets the counters of the other brokers to 0. Runs {@code then} afterwards, or after a request has failed. */
+    static void resetCheckpoints(Coordination coordination, CoordinationCalls calls, int brokerId, Runnable then) {
+        Key own = MetadataKeys.brokerCheckpoint(brokerId);
+        byte[] zero = MetadataJson.encodeNumber(0);
+        calls.then(
+                coordination.list(MetadataKeys.BROKER_CHECKPOINTS, ReadMode.LINEARIZABLE),
+                found -> found.entries().stream()
+                        .filter(entry -> !entry.key().equals(own) && !Arrays.equals(entry.value(), zero))
+                        .findFirst()
+                        .ifPresentOrElse(
+                                entry -> calls.then(
+                                        coordination.commit(Txn.builder()
+                                                .update(entry.key(), zero, entry.version())
+                                                .build()),
+                                        result -> resetCheckpoints(coordination, calls, brokerId, then),
+                                        failure -> then.run()),
+                                then),
+                failure -> then.run());
     }
 
     /** The broker has registered, or the metadata of one of its replicas has changed. */
@@ -134,7 +156,10 @@ public final class RollbackDetector {
             failed(corrupt);
             return;
         }
-        if (problem != null) {
+        if (problem != null && !current.session().isValid(Duration.ZERO)) {
+            // The next registration finds the same evidence, and also stops the other brokers.
+            finished(false);
+        } else if (problem != null) {
             onRollback.accept(problem);
             finished(false);
         } else if (isChanged) {
