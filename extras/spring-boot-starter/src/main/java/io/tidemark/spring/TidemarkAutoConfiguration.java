@@ -5,12 +5,15 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.coordination.Coordination;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.spring.PropertyNames.Target;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryInitializer;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -22,6 +25,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.logging.LoggingSystem;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -91,12 +95,29 @@ public final class TidemarkAutoConfiguration {
         return properties.brokerConfig();
     }
 
+    /**
+     * Created only for a broker that needs it, and so destroyed after that broker and before the data source. It
+     * follows Flyway and Liquibase, which may create the tables, and may reject a schema that already has some.
+     */
+    @Bean
+    @Lazy
+    @DependsOnDatabaseInitialization
+    @Conditional(Conditions.BrokerAllowed.class)
+    @ConditionalOnBean(BrokerConfig.class)
+    DataSourceClient tidemarkDataSourceClient(BrokerConfig config, BeanFactory beans) {
+        return DataSourceClient.open(config, beans);
+    }
+
     @Bean
     @Lazy(false)
     @Conditional(Conditions.BrokerAllowed.class)
     @ConditionalOnBean(BrokerConfig.class)
     @ConditionalOnMissingBean
-    Broker tidemarkBroker(BrokerConfig config, TidemarkProperties properties, ObjectProvider<LoggingSystem> logging) {
+    Broker tidemarkBroker(
+            BrokerConfig config,
+            TidemarkProperties properties,
+            ObjectProvider<LoggingSystem> logging,
+            ObjectProvider<DataSourceClient> database) {
         if (!properties.allowsBroker()) {
             throw builtOtherwise("with");
         }
@@ -105,15 +126,19 @@ public final class TidemarkAutoConfiguration {
                     + " use DEDICATED, or define the Broker bean and invoke it");
         }
         logging.ifUnique(system -> ZooKeeperLogging.applyDefaults(system, config.coordination()));
-        return startUntilShutdown(config);
+        if (DataSourceClient.isSelected(config)) {
+            Coordination client = database.getObject().client().orElseThrow();
+            return startUntilShutdown(() -> Broker.start(config, client));
+        }
+        return startUntilShutdown(() -> Broker.start(config));
     }
 
     /** Spring's shutdown hook waits for the context to start, so SIGTERM must end a wait for the other hosts. */
-    private static Broker startUntilShutdown(BrokerConfig config) {
+    private static Broker startUntilShutdown(Supplier<Broker> start) {
         Thread hook = new Runner("tidemark-cancel-start").newThread(Thread.currentThread()::interrupt);
         Runtime.getRuntime().addShutdownHook(hook);
         try {
-            return Broker.start(config);
+            return start.get();
         } finally {
             try {
                 Runtime.getRuntime().removeShutdownHook(hook);
