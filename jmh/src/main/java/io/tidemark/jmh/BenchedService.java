@@ -2,120 +2,91 @@ package io.tidemark.jmh;
 
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.jmh.cluster.LoopbackEtcd;
+import io.tidemark.jmh.cluster.LoopbackPostgres;
 import io.tidemark.jmh.cluster.LoopbackZooKeeper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
 
-/** A coordination service started on this machine for a benchmark, with a temporary data directory. */
-abstract class BenchedService implements AutoCloseable {
-    private final Path directory;
-
-    private BenchedService(Path directory) {
-        this.directory = directory;
-    }
-
-    /** Starts {@code local}, {@code local-durable}, {@code zk} or {@code etcd}. */
+/** The coordination service of a benchmark: the user's, or one on this machine with a temporary data directory. */
+record BenchedService(Function<CoordinationConfig, Coordination> opener, Runnable stop, Path directory)
+        implements AutoCloseable {
+    /** Starts {@code local}, {@code local-durable}, {@code zk}, {@code etcd} or {@code postgresql}, or uses a URI. */
     static BenchedService start(String backEnd) {
+        Path directory;
         try {
-            Path directory = Files.createTempDirectory("tidemark-jmh-");
-            return switch (backEnd) {
-                case "local" -> new Local(directory, LocalStore.create());
-                case "local-durable" -> new Local(directory, LocalStore.open(directory.resolve("store")));
-                case "zk" -> new Zk(directory);
-                case "etcd" -> new Etcd(directory);
-                default -> throw new IllegalArgumentException("unknown back end: backEnd=" + backEnd);
-            };
+            directory = Files.createTempDirectory("tidemark-jmh-");
         } catch (IOException failed) {
             throw new UncheckedIOException("cannot create a temporary directory", failed);
         }
+        return switch (backEnd) {
+            case "local", "local:", "local:memory" -> of(LocalStore.create(), directory);
+            case "local-durable" -> of(LocalStore.open(directory.resolve("store")), directory);
+            case "zk" -> {
+                var server = LoopbackZooKeeper.start(directory);
+                yield of("zk://127.0.0.1:" + server.getClientPort() + "/bench", server::close, directory);
+            }
+            case "etcd" -> {
+                var server = LoopbackEtcd.start(directory);
+                yield of(
+                        server.uri(),
+                        () -> server.process().destroyForcibly().onExit().join(),
+                        directory);
+            }
+            case "postgresql" -> {
+                var server = LoopbackPostgres.start(directory);
+                yield of(server.uri("bench"), server::close, directory);
+            }
+            // JMH splits a parameter at its commas.
+            default ->
+                backEnd.startsWith("local:")
+                        ? of(LocalStore.open(LocalUri.directory(Coordinations.parse(backEnd))), directory)
+                        : of(backEnd.replace(';', ','), () -> {}, directory);
+        };
     }
 
-    /** Opens a client, which the caller must close. */
-    abstract Coordination open(String name);
+    private static BenchedService of(LocalStore store, Path directory) {
+        return new BenchedService(store::connect, store::close, directory);
+    }
 
-    abstract void stop();
+    private static BenchedService of(String uri, Runnable stop, Path directory) {
+        return new BenchedService(config -> Coordinations.open(uri, config), stop, directory);
+    }
+
+    /** Opens a client with the credentials and TLS settings of the system properties {@code coordination.*}. */
+    Coordination open(String name) {
+        Map<String, String> settings = new HashMap<>();
+        for (String setting : CoordinationSecurity.SETTINGS) {
+            String value = System.getProperty("coordination." + setting);
+            if (value != null) {
+                settings.put(setting, value);
+            }
+        }
+        return opener.apply(CoordinationSecurity.from(settings)
+                .applyTo(CoordinationConfig.builder().clientName(name))
+                .build());
+    }
 
     @Override
     public void close() {
-        stop();
+        stop.run();
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
         } catch (IOException failed) {
             throw new UncheckedIOException("directory cannot be removed: path=" + directory, failed);
-        }
-    }
-
-    private static CoordinationConfig config(String name) {
-        return CoordinationConfig.builder().clientName(name).build();
-    }
-
-    /** An in-process store. */
-    private static final class Local extends BenchedService {
-        private final LocalStore store;
-
-        Local(Path directory, LocalStore store) {
-            super(directory);
-            this.store = store;
-        }
-
-        @Override
-        Coordination open(String name) {
-            return store.connect(config(name));
-        }
-
-        @Override
-        void stop() {
-            store.close();
-        }
-    }
-
-    /** An in-process ZooKeeper server that fsyncs each transaction. */
-    private static final class Zk extends BenchedService {
-        private final ZooKeeperServerEmbedded server;
-
-        Zk(Path directory) {
-            super(directory);
-            server = LoopbackZooKeeper.start(directory);
-        }
-
-        @Override
-        Coordination open(String name) {
-            return Coordinations.open("zk://127.0.0.1:" + server.getClientPort() + "/bench", config(name));
-        }
-
-        @Override
-        void stop() {
-            server.close();
-        }
-    }
-
-    /** An etcd child process that fsyncs each transaction. */
-    private static final class Etcd extends BenchedService {
-        private final LoopbackEtcd server;
-
-        Etcd(Path directory) {
-            super(directory);
-            server = LoopbackEtcd.start(directory);
-        }
-
-        @Override
-        Coordination open(String name) {
-            return Coordinations.open(server.uri(), config(name));
-        }
-
-        @Override
-        void stop() {
-            server.process().destroyForcibly().onExit().join();
         }
     }
 }

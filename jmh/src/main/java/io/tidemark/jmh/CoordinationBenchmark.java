@@ -2,10 +2,12 @@ package io.tidemark.jmh;
 
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.LeaderElection;
 import io.tidemark.coordination.Leadership;
 import io.tidemark.coordination.Listing;
+import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
@@ -14,6 +16,7 @@ import io.tidemark.coordination.WatchListener;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -41,7 +44,8 @@ import org.openjdk.jmh.annotations.Warmup;
  * expiry is not measured.
  *
  * <p>Uses one server on this machine, one blocking client thread and 100-byte values. ZooKeeper runs in the benchmark's
- * JVM, etcd in a child process.
+ * JVM, etcd and PostgreSQL in child processes. The parameter {@code backEnd} also takes the URI of a running service,
+ * with semicolons between the hosts. The benchmark writes only below a new key there, and deletes its keys at the end.
  */
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -55,9 +59,10 @@ public class CoordinationBenchmark {
     private static final byte[] VALUE = new byte[100];
     private static final Duration TTL = Duration.ofSeconds(10);
 
-    @Param({"local", "local-durable", "zk", "etcd"})
+    @Param({"local", "local-durable", "zk", "etcd", "postgresql"})
     public String backEnd = "";
 
+    private final Key top = Key.of("/tidemark-benchmark-" + UUID.randomUUID());
     private BenchedService service;
     private Coordination client;
     private Coordination watcher;
@@ -94,8 +99,8 @@ public class CoordinationBenchmark {
         private final Session session;
         private CompletionStage<Leadership> campaign;
 
-        Candidate(Coordination client) {
-            election = LeaderElection.byName(client, Key.of("/leader"), Key.of("/leader_epoch"));
+        Candidate(Coordination client, Key top) {
+            election = LeaderElection.byName(client, top.child("leader"), top.child("leader_epoch"));
             session = join(client.openSession(TTL));
             campaign = startCampaign();
         }
@@ -116,19 +121,28 @@ public class CoordinationBenchmark {
         client = service.open("bench");
         watcher = service.open("watcher");
         for (int i = 0; i < IN_FLIGHT; i++) {
-            keys.add(Key.of("/keys/" + i));
+            keys.add(top.child("keys/" + i));
             versions.add(committed(Txn.builder().create(keys.get(i), VALUE)).get(0));
         }
-        watcher.watch(Key.of("/keys"), seen).ready().toCompletableFuture().join();
-        leader = new Candidate(client);
+        watcher.watch(top.child("keys"), seen).ready().toCompletableFuture().join();
+        leader = new Candidate(client, top);
         join(leader.campaign);
-        next = new Candidate(watcher);
+        next = new Candidate(watcher, top);
     }
 
     @TearDown(Level.Trial)
     public void stop() {
         watcher.close();
         client.close();
+        try (Coordination cleaner = service.open("cleaner")) {
+            for (Key dir : List.of(top.child("keys"), top)) {
+                for (Entry entry :
+                        join(cleaner.list(dir, ReadMode.LINEARIZABLE)).entries()) {
+                    join(cleaner.commit(
+                            Txn.builder().delete(entry.key(), entry.version()).build()));
+                }
+            }
+        }
         service.close();
     }
 

@@ -10,6 +10,8 @@ public enum ClusterType {
     TIDEMARK_TCP(null, Option.FSYNC, Option.RETENTION, Option.TRANSACTION, Option.KAFKA_CLIENT, Option.KAFKA_DEFAULTS),
     /** The same, with an etcd process in place of ZooKeeper. */
     TIDEMARK_ETCD(null),
+    /** The same, with a PostgreSQL server. */
+    TIDEMARK_POSTGRESQL(null),
     /** Like the first, with mutual TLS on every connection to a broker. */
     TIDEMARK_TLS(null, Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
@@ -42,12 +44,14 @@ public enum ClusterType {
 
     boolean supports(Load load) {
         return (load.option() == Option.NONE || options.contains(load.option()))
-                && (!load.needsTopic() || this == TIDEMARK_TCP || this == TIDEMARK_ETCD || this == KAFKA);
+                && (!load.needsTopic()
+                        || Set.of(TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, KAFKA)
+                                .contains(this));
     }
 
     RunningCluster start(Site site) throws Exception {
         return switch (this) {
-            case TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_TLS, TIDEMARK_ONE_JVM, TIDEMARK_YIELDING ->
+            case TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, TIDEMARK_TLS, TIDEMARK_ONE_JVM, TIDEMARK_YIELDING ->
                 new TidemarkCluster(site, this);
             case TIDEMARK_LISTENER -> new TidemarkCluster(site, this).kafkaClients();
             case KAFKA -> new KafkaClients(site, KafkaCluster.start(site));

@@ -11,11 +11,14 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.SendCallback;
+import io.tidemark.jmh.cluster.RunningCluster.Sender;
+import io.tidemark.jmh.cluster.RunningCluster.TopicSender;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
 import java.io.IOException;
+import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,10 +54,13 @@ final class TidemarkCluster implements RunningCluster {
         if (type == ClusterType.TIDEMARK_TLS) {
             DevelopmentCa.create(directory.resolve("tls")).issue("node");
         }
-        String coordination = type == ClusterType.TIDEMARK_ETCD
-                ? LoopbackEtcd.start(directory).uri()
-                : "zk://" + Startup.HOST + ":"
+        String coordination = switch (type) {
+            case TIDEMARK_ETCD -> LoopbackEtcd.start(directory).uri();
+            case TIDEMARK_POSTGRESQL -> LoopbackPostgres.start(directory).uri("bench");
+            default ->
+                "zk://" + Startup.HOST + ":"
                         + LoopbackZooKeeper.start(directory).getClientPort() + "/bench";
+        };
         boolean hasKafkaPorts = !isEmbedded && type != ClusterType.TIDEMARK_TLS;
         for (int id = 0; id < Startup.NODES; id++) {
             String[] arguments = Stream.of(
