@@ -2,6 +2,11 @@
 # Part of ./verify: installs the programs that the build and the tests need, or says how to install them.
 
 has() { # has COMMAND. macOS has a javac even without a JDK.
+  # Debian installs these two outside the PATH. The tests look there too.
+  case $1 in
+    postgres) compgen -G "/usr/lib/postgresql/*/bin/postgres" >/dev/null && return ;;
+    pgbouncer) [ -x /usr/sbin/pgbouncer ] && return ;;
+  esac
   command -v "$1" >/dev/null 2>&1 && { [ "$1" != javac ] || javac -version >/dev/null 2>&1; }
 }
 
@@ -85,9 +90,11 @@ install_test_programs() {
   # Those who have Chromium under another name say so in this property.
   [[ ${options[*]-} == *-Dtidemark.chromium=* ]] || want chromium chromium
   want kcat kcat
+  want postgres postgresql
   install_weed
   # Only slow tests that are no samples use these.
   if [[ $mode != gate && $mode != quick ]]; then
+    want pgbouncer pgbouncer
     install_minio
     find_newer_jdk
   fi

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>For a cluster, give each broker its own id and directory, and the same ZooKeeper or etcd URI.
+ * <p>For a cluster, give each broker its own id and directory, and the same coordination URI.
  *
  * <p><b>Threading:</b> thread-safe. {@link #close} must not be called from a callback of the coordination client that
  * was passed in.
@@ -224,7 +224,7 @@ public final class Broker implements AutoCloseable {
      * {@code local:}, which other brokers can join afterwards. Returns about one session timeout after the move, when
      * the brokers have left the old store. After a crash, repeat the call.
      *
-     * @param uri an unused path of a ZooKeeper or etcd service, or one that this cluster was moved out of
+     * @param uri an unused path of a coordination service, or one that this cluster was moved out of
      * @param security this broker's credentials for it; other brokers use their own
      * @throws IllegalArgumentException if the URI is invalid or its back end is not on the class path
      * @throws IllegalStateException if the move fails; the message says which store the cluster uses

@@ -61,6 +61,7 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
             paramLabel = "URI",
             description =
                     "The coordination service: zk://HOST:PORT[,HOST:PORT]/PATH, etcd://HOST:PORT[,HOST:PORT]/PATH,"
+                            + " postgresql://HOST[,HOST]/DATABASE/CLUSTER,"
                             + " zk+embedded://H1:PORT,H2:PORT,H3:PORT/PATH to run ZooKeeper in brokers 1 to 3,"
                             + " or local: for a single node that keeps its metadata in --data.")
     private @Nullable String coordination;

@@ -85,7 +85,7 @@ class CommandErrorsTest {
         assertUsage(
                 "tidemark demo: --brokers must be between 1 and 9: brokers=0; --records must be "
                         + "between 4000 and 50000000: records=10; --record-size must be between 32 and 60000: "
-                        + "recordSize=5; --coordination must be zk, etcd, local, or a URI such as "
+                        + "recordSize=5; --coordination must be zk, etcd, postgresql, local, or a URI such as "
                         + "zk://HOST:PORT/PATH: coordination=x; see 'tidemark demo --help'",
                 "demo",
                 "--brokers",

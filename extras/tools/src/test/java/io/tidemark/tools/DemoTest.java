@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
+import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,13 +91,19 @@ class DemoTest {
         checkDirectories(keep);
     }
 
+    @Test
+    void shouldMoveFromPostgresAndBack() throws IOException {
+        OptionalProgram.require(LocalPostgres.program().map(Path::toString).orElse("postgres"), LocalPostgres.ADVICE);
+        shouldAccountForEveryRecordWhateverIsKilled("leader", "postgresql", true);
+    }
+
     @ParameterizedTest
     @CsvSource({"local", "zk://127.0.0.1:1/unused"})
     void shouldSwapOnlyItsOwnServices(String coordination) {
         CommandRun run = CommandRun.of("demo", "--swap", "--coordination", coordination);
 
         assertEquals(2, run.exitCode(), run.describe());
-        assertTrue(run.err().contains("--swap starts its own ZooKeeper and etcd"), run.describe());
+        assertTrue(run.err().contains("--swap starts its own servers"), run.describe());
     }
 
     @Test

@@ -31,6 +31,7 @@ class LauncherTest {
             "coordination-zk",
             "coordination-etcd",
             "replication",
+            "extras/coordination-postgres",
             "extras/kafka",
             "extras/remote-s3",
             "extras/statemachine",

@@ -53,7 +53,7 @@ class VerifyScriptTest {
         write("pom.xml", "<module>core</module>\n");
         String kinds = Files.readString(root.resolve("verify")).replaceFirst("(?s).*\nkinds=\\(([^)]*)\\).*", "$1");
         write(SOURCE, kinds.replaceAll("(\\S+)", "@Tag(\"sample-$1\")"));
-        for (String program : List.of("etcd", "chromium", "kcat", "weed", "minio")) {
+        for (String program : List.of("etcd", "chromium", "kcat", "weed", "minio", "postgres", "pgbouncer")) {
             program(program, "");
         }
         program("id", "echo 1000");

@@ -30,6 +30,7 @@ class ThreadArchitectureTest {
                 "coordination-zk",
                 "coordination-etcd",
                 "replication",
+                "extras/coordination-postgres",
                 "extras/kafka",
                 "extras/junit",
                 "extras/micrometer",

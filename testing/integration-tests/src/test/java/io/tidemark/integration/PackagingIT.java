@@ -237,6 +237,7 @@ final class PackagingIT {
                         "coordination-etcd",
                         "replication",
                         "extras/kafka",
+                        "extras/coordination-postgres",
                         "extras/remote-s3",
                         "extras/junit",
                         "extras/statemachine",

@@ -27,7 +27,8 @@ final class CoordinationCheckCommand extends Subcommand implements Callable<Inte
 
     @Parameters(
             paramLabel = "URI",
-            description = "The service: zk://HOST:PORT/PATH, etcd://HOST:PORT/PATH or local:DIR.")
+            description = "The service: zk://HOST:PORT/PATH, etcd://HOST:PORT/PATH,"
+                    + " postgresql://HOST/DATABASE/CLUSTER or local:DIR.")
     private String uri = "";
 
     @Mixin

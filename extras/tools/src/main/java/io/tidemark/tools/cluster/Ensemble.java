@@ -5,6 +5,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.Machine;
@@ -15,13 +16,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A ZooKeeper or etcd service on the loopback interface. Its members have ids from 1 and keep their ports. */
+/** A coordination service on the loopback interface. Its members have ids from 1 and keep their ports. */
 public final class Ensemble {
     private static final CoordinationConfig QUERY_CONFIG = CoordinationConfig.builder()
             .operationTimeout(Duration.ofSeconds(30))
@@ -34,8 +36,31 @@ public final class Ensemble {
 
     /** The coordination services, named as their URI schemes. */
     public enum Backend {
-        ZK,
-        ETCD
+        ZK("ZooKeeper"),
+        ETCD("etcd"),
+        /** Has only one member. */
+        POSTGRESQL("PostgreSQL");
+
+        private final String title;
+
+        Backend(String title) {
+            this.title = title;
+        }
+
+        /** Returns the service with this scheme. */
+        public static Optional<Backend> named(String scheme) {
+            return Stream.of(values())
+                    .filter(each -> each.scheme().equals(scheme))
+                    .findFirst();
+        }
+
+        String scheme() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        public String title() {
+            return title;
+        }
     }
 
     private record Member(int id, String name, int clientPort, int peerPort, int electionPort) {
@@ -48,13 +73,17 @@ public final class Ensemble {
     public Ensemble(Backend backend, Launcher launcher, int size, String... flags) {
         this.backend = backend;
         this.launcher = launcher;
-        String program = backend == Backend.ZK ? "zookeeper" : "etcd";
+        String program = backend.title().toLowerCase(Locale.ROOT);
         for (int id = 1; id <= size; id++) {
             String name = size == 1 ? program : program + "-" + id;
             members.add(new Member(id, name, Ports.findFree(), Ports.findFree(), Ports.findFree()));
         }
         servers = members.stream()
-                .map(member -> backend == Backend.ZK ? zooKeeper(member, flags) : etcd(member, flags))
+                .map(member -> switch (backend) {
+                    case ZK -> zooKeeper(member, flags);
+                    case ETCD -> etcd(member, flags);
+                    case POSTGRESQL -> launcher.postgres(member.name(), member.clientPort());
+                })
                 .toList();
     }
 
@@ -97,6 +126,10 @@ public final class Ensemble {
         return this;
     }
 
+    public int size() {
+        return members.size();
+    }
+
     public Server member(int id) {
         return servers.get(id - 1);
     }
@@ -116,8 +149,11 @@ public final class Ensemble {
 
     /** Returns the URI of the path {@code /tidemark} at other ports, such as those of proxies. */
     public String uri(Stream<Integer> ports) {
-        String scheme = backend.name().toLowerCase(Locale.ROOT);
-        return ports.map(port -> "127.0.0.1:" + port).collect(Collectors.joining(",", scheme + "://", "/tidemark"));
+        if (backend == Backend.POSTGRESQL) {
+            return LocalPostgres.uri("tidemark", ports);
+        }
+        return ports.map(port -> "127.0.0.1:" + port)
+                .collect(Collectors.joining(",", backend.scheme() + "://", "/tidemark"));
     }
 
     /** Waits until the member serves a linearizable read, which shows that it is part of a quorum. */

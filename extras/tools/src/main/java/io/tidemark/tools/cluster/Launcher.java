@@ -1,13 +1,17 @@
 package io.tidemark.tools.cluster;
 
+import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.ChildProcesses;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
+import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Programs;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /** Creates the servers of a run and kills them when it is closed. Each has a directory and a log file. Thread-safe. */
@@ -21,6 +25,7 @@ public final class Launcher implements AutoCloseable {
     private final boolean isMeasured;
     private final List<String> jvmOptions = new ArrayList<>(JVM_OPTIONS);
     private final ChildProcesses children = new ChildProcesses();
+    private final List<LocalPostgres> databases = new CopyOnWriteArrayList<>();
 
     private Launcher(Path directory, Class<?> mainClass, boolean isMeasured, String... jvmOptions) {
         this.directory = directory;
@@ -75,6 +80,23 @@ public final class Launcher implements AutoCloseable {
         return server(name, "", () -> ChildProcess.start(new ChildProcess.Program(name, line, log(name))));
     }
 
+    Server postgres(String name, int port) {
+        if (Machine.isWindows() || LocalPostgres.program().isEmpty()) {
+            throw new CommandFailure("the program postgres is missing, or cannot be started on this platform; "
+                    + LocalPostgres.ADVICE + ", or choose another service with --coordination");
+        }
+        LocalPostgres postgres = new LocalPostgres(home(name), port);
+        databases.add(postgres);
+        return server(name, "", () -> {
+            try {
+                return ChildProcess.start(
+                        new ChildProcess.Program(name, postgres.create().serverCommand(), log(name)));
+            } catch (UncheckedIOException e) {
+                throw new CommandFailure(e.getMessage() + ", cause=" + e.getCause(), e);
+            }
+        });
+    }
+
     private Server server(String name, String readyPrefix, Supplier<ChildProcess> starter) {
         Directories.create(logs());
         return new Server(name, readyPrefix, () -> children.start(name, starter));
@@ -95,6 +117,10 @@ public final class Launcher implements AutoCloseable {
     /** Kills all servers, waits for their exit and prevents further starts. */
     @Override
     public void close() {
-        children.destroy();
+        try {
+            databases.forEach(LocalPostgres::close);
+        } finally {
+            children.destroy();
+        }
     }
 }

@@ -8,10 +8,10 @@ import java.util.Map;
 /** The coordination service and path that a run uses. */
 interface CoordinationService {
     /** Returns a service of one child process, which stores its data in the run directory. */
-    static CoordinationService managed(boolean isEtcd, ProgressPrinter printer) {
+    static CoordinationService managed(Ensemble.Backend backend, ProgressPrinter printer) {
         return launcher -> {
-            Ensemble ensemble = new Ensemble(isEtcd ? Ensemble.Backend.ETCD : Ensemble.Backend.ZK, launcher, 1).start();
-            printer.step("started", "%s on 127.0.0.1:%d", isEtcd ? "etcd" : "ZooKeeper", ensemble.port(1));
+            Ensemble ensemble = new Ensemble(backend, launcher, 1).start();
+            printer.step("started", "%s on 127.0.0.1:%d", backend.title(), ensemble.port(1));
             return ensemble.uri();
         };
     }

@@ -2,10 +2,11 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.client.Client;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.Coordinations;
+import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.Ports;
 import io.tidemark.tools.system.Terminal;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,8 @@ final class Demo {
         this.runId = String.format("%08x", random.nextInt());
         this.sent = new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
         this.swap = options.swap()
-                ? Optional.of(new StoreSwap(options.coordination().equals("etcd"), sent, printer))
+                ? Optional.of(new StoreSwap(
+                        Ensemble.Backend.named(options.coordination()).orElseThrow(), sent, printer))
                 : Optional.empty();
     }
 
@@ -58,11 +60,10 @@ final class Demo {
         if (options.coordination().equals("local")) {
             return new LocalCluster(directory, options.brokers(), printer);
         }
-        CoordinationService service = switch (options.coordination()) {
-            case "zk" -> CoordinationService.managed(false, printer);
-            case "etcd" -> CoordinationService.managed(true, printer);
-            default -> new UserCoordination(URI.create(options.coordination()), options.security(), runId);
-        };
+        CoordinationService service = Ensemble.Backend.named(options.coordination())
+                .map(backend -> CoordinationService.managed(backend, printer))
+                .orElseGet(() ->
+                        new UserCoordination(Coordinations.parse(options.coordination()), options.security(), runId));
         List<String> subcommand =
                 options.embedded() ? EmbeddedWorkload.subcommand(directory, runId, options) : List.of("broker");
         return new ProcessCluster(

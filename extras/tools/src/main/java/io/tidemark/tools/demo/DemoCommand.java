@@ -39,11 +39,11 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
 
     @Option(
             names = "--coordination",
-            paramLabel = "zk|etcd|local|URI",
+            paramLabel = "zk|etcd|postgresql|local|URI",
             defaultValue = "zk",
             description = {
                 "zk: start a ZooKeeper server and one process per broker (default).",
-                "etcd: the same with etcd, which must be installed.",
+                "etcd, postgresql: the same with that server, which must be installed.",
                 "local: all brokers in this process, with an in-memory store.",
                 "URI: a temporary path in your own service, and one process per broker."
             })
@@ -65,7 +65,7 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
     @Option(
             names = "--swap",
             description = "Before the kill, move the running cluster from ZooKeeper to etcd and back under load."
-                    + " With --coordination etcd, start and end on etcd. Requires etcd to be installed.")
+                    + " With --coordination etcd or postgresql, move from there to ZooKeeper and back.")
     private boolean swap;
 
     @Mixin
@@ -129,7 +129,7 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
             throw usageError(String.join("; ", problems));
         }
         requireWritable(options);
-        if (swap && Programs.find("etcd").isEmpty()) {
+        if (swap && !coordination.equals("postgresql") && Programs.find("etcd").isEmpty()) {
             throw new CommandFailure("--swap needs the program etcd, which is not on the PATH; install it (Debian:"
                     + " apt-get install etcd-server)");
         }

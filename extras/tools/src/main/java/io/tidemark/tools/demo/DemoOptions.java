@@ -1,6 +1,7 @@
 package io.tidemark.tools.demo;
 
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.tools.cluster.Ensemble;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.Set;
 /**
  * The options of {@link DemoCommand}. Immutable.
  *
- * @param coordination {@code zk} or {@code etcd} to start a server, {@code local} for a single process, or a URI
+ * @param coordination the scheme of a server to start, {@code local} for a single process, or a URI
  * @param security {@code CoordinationSecurity} settings for the user's service
  * @param recordSize the value size in bytes; 0 keeps whole lines
  */
@@ -37,7 +38,7 @@ record DemoOptions(
     /** The largest value: a record with its overhead has to fit into a batch of the producer's default size. */
     static final int RECORD_SIZE_MAX = 60_000;
 
-    private static final Set<String> OWN = Set.of("zk", "etcd", "local");
+    private static final Set<String> OWN = Set.of("zk", "etcd", "postgresql", "local");
     private static final int BROKERS_MAX = 9;
     private static final int RECORDS_MIN_WITH_KILL = 4 * IN_FLIGHT_MIN;
     private static final int RECORD_SIZE_MIN = 32;
@@ -63,10 +64,11 @@ record DemoOptions(
         }
         if (embedded && (coordination.equals("local") || coordination.startsWith("local:"))) {
             problems.add("--embedded runs separate processes, which cannot share a local store: coordination="
-                    + coordination + "; use zk, etcd or the URI of a server");
+                    + coordination + "; use zk, etcd, postgresql or the URI of a server");
         }
-        if (swap && !coordination.equals("zk") && !coordination.equals("etcd")) {
-            problems.add("--swap starts its own ZooKeeper and etcd: use --coordination zk or etcd to choose the first");
+        if (swap && Ensemble.Backend.named(coordination).isEmpty()) {
+            problems.add(
+                    "--swap starts its own servers: use --coordination zk, etcd or postgresql to choose the first");
         }
         if (!OWN.contains(coordination)) {
             checkUri(problems);
@@ -78,8 +80,8 @@ record DemoOptions(
 
     private void checkUri(List<String> problems) {
         if (coordination.indexOf(':') < 0) {
-            problems.add("--coordination must be zk, etcd, local, or a URI such as zk://HOST:PORT/PATH: coordination="
-                    + coordination);
+            problems.add("--coordination must be zk, etcd, postgresql, local, or a URI such as zk://HOST:PORT/PATH:"
+                    + " coordination=" + coordination);
         } else if (coordination.indexOf('@') >= 0) {
             problems.add("--coordination must not contain a user name; use --credentials-file");
         }

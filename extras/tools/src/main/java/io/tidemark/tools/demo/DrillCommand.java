@@ -2,8 +2,8 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.UnitOptions;
+import io.tidemark.tools.cluster.Ensemble;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,7 +22,7 @@ public final class DrillCommand extends Subcommand implements Callable<Integer> 
 
     @Option(
             names = "--coordination",
-            paramLabel = "zk|etcd",
+            paramLabel = "zk|etcd|postgresql",
             defaultValue = "zk",
             description = "The coordination server to start (default: ${DEFAULT-VALUE}).")
     private String coordination = "zk";
@@ -63,7 +63,7 @@ public final class DrillCommand extends Subcommand implements Callable<Integer> 
 
     @Override
     public Integer call() {
-        boolean isKnown = List.of("zk", "etcd").contains(coordination);
+        boolean isKnown = Ensemble.Backend.named(coordination).isPresent();
         boolean isInRange = kills >= 1
                 && partitions >= 1
                 && partitions <= 10_000
@@ -71,13 +71,13 @@ public final class DrillCommand extends Subcommand implements Callable<Integer> 
                 && sessionTtlSeconds <= 600
                 && limitMs >= 1;
         if ((!isKnown || !isInRange)) {
-            throw usageError(
-                    "the values are out of range: coordination=" + coordination + " (zk or etcd), kills=" + kills
-                            + " (1 or more), partitions=" + partitions + " (1 to 10000), sessionTtl="
-                            + sessionTtlSeconds + " (1 to 600), limitMs=" + limitMs + " (1 or more)");
+            throw usageError("the values are out of range: coordination=" + coordination + " (zk, etcd or postgresql)"
+                    + ", kills=" + kills
+                    + " (1 or more), partitions=" + partitions + " (1 to 10000), sessionTtl="
+                    + sessionTtlSeconds + " (1 to 600), limitMs=" + limitMs + " (1 or more)");
         }
         FailoverDrill.Options options = new FailoverDrill.Options(
-                coordination.equals("etcd"),
+                Ensemble.Backend.named(coordination).orElseThrow(),
                 partitions,
                 kills,
                 Duration.ofSeconds(sessionTtlSeconds),

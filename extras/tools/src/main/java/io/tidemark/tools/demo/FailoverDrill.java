@@ -3,6 +3,7 @@ package io.tidemark.tools.demo;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
@@ -43,7 +44,7 @@ final class FailoverDrill {
      *
      * @param limit the maximum p95 failover time
      */
-    record Options(boolean isEtcd, int partitions, int kills, Duration sessionTtl, Duration limit) {}
+    record Options(Ensemble.Backend backend, int partitions, int kills, Duration sessionTtl, Duration limit) {}
 
     private record Sample(boolean isController, int partitions, long lastNs, CoordinationCost cost) {}
 
@@ -61,7 +62,7 @@ final class FailoverDrill {
         Cluster cluster = new ProcessCluster(
                 Launcher.of(directory.path(), mainClass),
                 Ports.forBrokers(3),
-                CoordinationService.managed(options.isEtcd(), printer),
+                CoordinationService.managed(options.backend(), printer),
                 printer,
                 List.of(
                         "broker",

@@ -6,6 +6,7 @@ import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationException;
 import io.tidemark.migration.MigrationOptions;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
@@ -22,7 +23,7 @@ final class StoreSwap implements CoordinationService {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    private final boolean startsOnEtcd;
+    private final Ensemble.Backend home;
     private final SendLedger sent;
     private final ProgressPrinter printer;
     private String first = "";
@@ -37,16 +38,18 @@ final class StoreSwap implements CoordinationService {
      */
     record Result(int acknowledged, long longestGapMillis, int leaderChanges) {}
 
-    StoreSwap(boolean startsOnEtcd, SendLedger sent, ProgressPrinter printer) {
-        this.startsOnEtcd = startsOnEtcd;
+    StoreSwap(Ensemble.Backend home, SendLedger sent, ProgressPrinter printer) {
+        this.home = home;
         this.sent = sent;
         this.printer = printer;
     }
 
     @Override
     public String start(Launcher launcher) {
-        first = CoordinationService.managed(startsOnEtcd, printer).start(launcher);
-        second = CoordinationService.managed(!startsOnEtcd, printer).start(launcher);
+        first = CoordinationService.managed(home, printer).start(launcher);
+        second = CoordinationService.managed(
+                        home == Ensemble.Backend.ZK ? Ensemble.Backend.ETCD : Ensemble.Backend.ZK, printer)
+                .start(launcher);
         return first;
     }
 
@@ -121,7 +124,9 @@ final class StoreSwap implements CoordinationService {
     }
 
     private static String name(String uri) {
-        return uri.startsWith("etcd:") ? "etcd" : "ZooKeeper";
+        return Ensemble.Backend.named(uri.substring(0, uri.indexOf(':')))
+                .orElseThrow()
+                .title();
     }
 
     private static int leaderEpochs(ClusterWatch watch) {

@@ -15,6 +15,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
 /** A new path under the URI of the user's coordination service, deleted after the run. */
@@ -59,9 +60,11 @@ final class UserCoordination implements CoordinationService {
     }
 
     private String uri() {
-        String path = base.getPath() == null ? "" : base.getPath();
-        String stripped = path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
-        return base.getScheme() + "://" + base.getAuthority() + stripped + top;
+        String path = Objects.requireNonNullElse(base.getRawPath(), "").replaceFirst("/$", "");
+        // Otherwise the new path would be taken for the name of a cluster.
+        boolean lacksCluster = "postgresql".equalsIgnoreCase(base.getScheme()) && path.lastIndexOf('/') == 0;
+        return base.getScheme() + "://" + base.getRawAuthority() + path + (lacksCluster ? "/tidemark" : "") + top
+                + (base.getRawQuery() == null ? "" : "?" + base.getRawQuery());
     }
 
     @Override
@@ -98,7 +101,7 @@ final class UserCoordination implements CoordinationService {
     private CommandFailure leftBehind(String why, Exception cause) {
         return new CommandFailure(
                 "cannot remove the demo's keys: uri=" + uri() + ", cause=" + why
-                        + "; remove it with zkCli (deleteall) or etcdctl (del --prefix)",
+                        + "; remove it with zkCli (deleteall), etcdctl (del --prefix) or SQL (tidemark_keys)",
                 cause);
     }
 }

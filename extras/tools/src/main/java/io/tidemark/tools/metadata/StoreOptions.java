@@ -25,7 +25,8 @@ final class StoreOptions {
                 .required(true)
                 .type(String.class)
                 .paramLabel("URI")
-                .description("zk://HOST:PORT/PATH, etcd://HOST:PORT/PATH or local:/DIR. A broker with"
+                .description("zk://HOST:PORT/PATH, etcd://HOST:PORT/PATH, postgresql://HOST/DATABASE/CLUSTER"
+                        + " or local:/DIR. A broker with"
                         + " coordination=local: uses local:/DATA_DIRECTORY/coordination.")
                 .build();
 

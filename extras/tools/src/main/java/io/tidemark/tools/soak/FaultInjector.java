@@ -50,16 +50,18 @@ record FaultInjector(
             case KILL, WIPE, RESTORE, RESTORE_MEMBER, EMPTY_MEMBER, REPLACE_MEMBER -> killAndRestart(fault);
             case KILL_MEMBER -> {
                 Ensemble ensemble = stores().current();
-                ensemble.member(target).kill();
+                int member = Math.min(target, ensemble.size());
+                ensemble.member(member).kill();
                 Machine.delay(fault.duration());
-                ensemble.member(target).start();
-                ensemble.awaitServing(target);
+                ensemble.member(member).start();
+                ensemble.awaitServing(member);
             }
             case PAUSE -> hold(fault, cluster.broker(target).process().pause()::close);
             case PAUSE_MEMBER -> {
                 Ensemble ensemble = stores().current();
-                hold(fault, ensemble.member(target).process().pause()::close);
-                ensemble.awaitServing(target);
+                int member = Math.min(target, ensemble.size());
+                hold(fault, ensemble.member(member).process().pause()::close);
+                ensemble.awaitServing(member);
             }
             case FULL_DISK -> {
                 MemoryDisk mounted = Objects.requireNonNull(disk);

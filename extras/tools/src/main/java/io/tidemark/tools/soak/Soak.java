@@ -39,6 +39,7 @@ final class Soak {
     enum Service {
         ZK,
         ETCD,
+        POSTGRESQL,
         EMBEDDED
     }
 
@@ -66,6 +67,7 @@ final class Soak {
             SoakService service = switch (options.service()) {
                 case ZK -> new SoakStores(Ensemble.Backend.ZK, hasMoves(), launcher, network);
                 case ETCD -> new SoakStores(Ensemble.Backend.ETCD, hasMoves(), launcher, network);
+                case POSTGRESQL -> new SoakStores(Ensemble.Backend.POSTGRESQL, hasMoves(), launcher, network);
                 case EMBEDDED -> new EmbeddedMembers(network);
             };
             SoakCluster cluster = new SoakCluster(service, options.silenceMaxMs(), launcher, network);
@@ -85,7 +87,9 @@ final class Soak {
         if (!options.faults().contains(Fault.Kind.MOVE)) {
             return false;
         }
-        boolean isPossible = Programs.find("etcd").isPresent() && Ports.canBind(Network.ownAddress(1), 0);
+        boolean isPossible = (options.service() == Service.POSTGRESQL
+                        || Programs.find("etcd").isPresent())
+                && Ports.canBind(Network.ownAddress(1), 0);
         if (!isPossible) {
             report.progress("skipping moves: they need the program etcd, and loopback addresses other than 127.0.0.1");
         }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
         name = "soak",
         description = {
             "Runs a local cluster under load and overlapping faults.",
-            "Starts three brokers, ZooKeeper and etcd. Exits with 0 only if the cluster always recovers, "
+            "Starts three brokers and their coordination. Exits with 0 only if the cluster always recovers, "
                     + "no record is lost, duplicated or reordered, and no broker leaks resources."
         })
 public final class SoakCommand extends Subcommand implements Callable<Integer> {
@@ -33,7 +33,7 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
 
     @Option(
             names = "--coordination",
-            paramLabel = "zk|etcd|embedded",
+            paramLabel = "zk|etcd|postgresql|embedded",
             description = "The service to start; embedded is ZooKeeper inside the brokers (default: zk).")
     private Soak.Service service = Soak.Service.ZK;
 

@@ -37,7 +37,7 @@ final class SoakStores implements SoakService {
             ensembles.add(create(other, launcher));
         }
         for (Ensemble ensemble : ensembles) {
-            for (int member : SoakCluster.IDS) {
+            for (int member = 1; member <= ensemble.size(); member++) {
                 int port = ensemble.port(member);
                 List<LinkProxy> proxies = new ArrayList<>();
                 if (ensemble == ensembles.get(0)) {
@@ -53,9 +53,11 @@ final class SoakStores implements SoakService {
     }
 
     private static Ensemble create(Ensemble.Backend backend, Launcher launcher) {
-        return backend == Ensemble.Backend.ZK
-                ? new Ensemble(backend, launcher, FaultPlan.NODES)
-                : new Ensemble(backend, launcher, FaultPlan.NODES, "--auto-compaction-retention=5m");
+        return switch (backend) {
+            case ZK -> new Ensemble(backend, launcher, FaultPlan.NODES);
+            case ETCD -> new Ensemble(backend, launcher, FaultPlan.NODES, "--auto-compaction-retention=5m");
+            case POSTGRESQL -> new Ensemble(backend, launcher, 1);
+        };
     }
 
     @Override

@@ -42,7 +42,7 @@ class RollingUpgradeTest {
     Path directory;
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "POSTGRESQL")
     void shouldKeepEveryRecord(Soak.Service kind) throws Exception {
         String jar = PreviousRelease.jar().toString();
         try (Network network = new Network();
@@ -51,6 +51,7 @@ class RollingUpgradeTest {
             SoakService service = switch (kind) {
                 case ZK -> new SoakStores(Ensemble.Backend.ZK, false, previous, network);
                 case ETCD -> new SoakStores(Ensemble.Backend.ETCD, false, previous, network);
+                case POSTGRESQL -> throw new AssertionError("the previous release lacks this back end");
                 case EMBEDDED -> new EmbeddedMembers(network);
             };
             SoakCluster cluster = new SoakCluster(service, SILENCE_OFF, previous, network);
