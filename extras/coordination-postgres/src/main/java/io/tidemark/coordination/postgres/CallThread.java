@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Serves the calls in their order, and the watches. Adjacent writes share a commit, and adjacent reads a query. */
 final class CallThread extends LinkThread {
@@ -18,6 +19,8 @@ final class CallThread extends LinkThread {
     /** Keeps an idle connection open, and finds a broken one before a write does. */
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(5);
 
+    private static final long WARNING_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
+
     private final PostgresCoordination client;
     private final Store store;
     private final Watches watches;
@@ -25,6 +28,8 @@ final class CallThread extends LinkThread {
     /** Guarded by itself. */
     private final Set<Call<?>> queue = new LinkedHashSet<>();
 
+    private @Nullable String warnedState;
+    private long warnedNs;
     private volatile String problem = "";
     private volatile boolean isDoubted;
 
@@ -158,11 +163,21 @@ final class CallThread extends LinkThread {
             if (SqlErrors.isRejection(failure) && batch.size() > 1) {
                 batch.forEach(call -> call.isAlone = true);
             } else if (SqlErrors.isRejection(failure)) {
+                warn(failure);
                 batch.get(0).fail(failure);
                 remove(batch.get(0));
             } else {
                 throw failure;
             }
+        }
+    }
+
+    /** A broker retries its writes and logs nothing, so an operator would not learn of a full disk otherwise. */
+    private void warn(CoordinationException rejection) {
+        if (!SqlErrors.state(rejection).equals(warnedState) || nowNs() - warnedNs > WARNING_INTERVAL_NS) {
+            warnedState = SqlErrors.state(rejection);
+            warnedNs = nowNs();
+            LOG.warn("{}", rejection.getMessage());
         }
     }
 

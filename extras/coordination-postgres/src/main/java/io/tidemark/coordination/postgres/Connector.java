@@ -1,5 +1,7 @@
 package io.tidemark.coordination.postgres;
 
+import io.tidemark.coordination.CoordinationException;
+
 /** Opens connections to the primary server. Thread-safe. */
 interface Connector {
     /**

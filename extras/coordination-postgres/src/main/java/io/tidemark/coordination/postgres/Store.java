@@ -68,7 +68,7 @@ final class Store {
     /**
      * The result of one transaction.
      *
-     * @param kind COMMITTED, EXPIRED or the name of a {@link TxnResult.Kind}
+     * @param kind COMMITTED, EXPIRED or the name of a {@code TxnResult.Kind}
      * @param number the revision if it committed, and otherwise the index of an operation
      */
     record Outcome(String kind, long number, long token) {

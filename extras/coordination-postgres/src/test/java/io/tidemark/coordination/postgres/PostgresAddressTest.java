@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.Coordinations;
 import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -54,5 +55,19 @@ class PostgresAddressTest {
         String message =
                 assertThrows(IllegalArgumentException.class, () -> parse(uri)).getMessage();
         assertTrue(message.contains(advice) && !message.contains("s3cret"), message);
+    }
+
+    /** Brokers and commands parse a URI before they quote it. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "jdbc:postgresql://db/s?password=s3cret",
+                "postgres://db/s?password=s3cret",
+                "postgresql://a:s3cret@db/s"
+            })
+    void shouldRejectAPastedConnectionStringEarly(String uri) {
+        String message = assertThrows(IllegalArgumentException.class, () -> Coordinations.parse(uri))
+                .getMessage();
+        assertTrue(message.contains("credentials file") && !message.contains("s3cret"), message);
     }
 }

@@ -15,6 +15,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
@@ -40,6 +43,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -48,6 +52,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** How the back end shares a database: with other clusters, with the application, and with clients that stop. */
 @Tag("slow")
@@ -122,6 +127,10 @@ class PostgresTablesTest {
     @Test
     void shouldFailOnlyTheCallThatTheDatabaseRejects() {
         server.sql("CREATE DATABASE latin OWNER tidemark ENCODING LATIN1 TEMPLATE template0");
+        var log = new ListAppender<ILoggingEvent>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        ((Logger) LoggerFactory.getLogger(PostgresCoordination.class)).addAppender(log);
         Coordination client = clients.open(server.uri("c").replace("/tidemark/", "/latin/"));
         List<CompletionStage<TxnResult>> writes = Stream.of("/a", "/日", "/é")
                 .map(path -> client.commit(create(path)))
@@ -132,6 +141,8 @@ class PostgresTablesTest {
                 Await.failure(CoordinationException.class, writes.get(1)).getClass());
         committed(writes.get(0));
         committed(writes.get(2));
+        assertTrue(log.list.stream().anyMatch(line -> line.getFormattedMessage().contains("sqlState=22P05")));
+        log.stop();
     }
 
     @Test

@@ -198,7 +198,7 @@ class PostgresClusterTest {
 
     private void startCluster(int count, int minIsr) {
         Map<Integer, Integer> ports = Ports.forBrokers(count);
-        List<String> command = List.of("broker", "--set=min.insync.replicas=" + minIsr);
+        List<String> command = List.of("broker", "--set=min.isr=" + minIsr);
         ports.forEach((id, port) -> brokers.put(id, launcher.broker(id, data(id), uri, port, command)));
         brokers.values().forEach(Server::start);
         brokers.values().forEach(broker -> broker.awaitReady(WAIT));
