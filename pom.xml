@@ -274,7 +274,7 @@
         <artifactId>postgresql</artifactId>
         <version>42.7.15</version>
         <exclusions>
-          <!-- Only annotations, in another version than the one that gRPC's Guava brings. -->
+          <!-- Only annotations, which the driver does not need at run time. -->
           <exclusion>
             <groupId>org.checkerframework</groupId>
             <artifactId>checker-qual</artifactId>

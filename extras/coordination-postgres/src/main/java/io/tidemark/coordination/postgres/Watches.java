@@ -78,7 +78,7 @@ final class Watches {
 
     /** Tells the listeners of a lost connection or a rejection. The next refresh gives them a snapshot. */
     void interrupt(CoordinationException cause) {
-        for (WatchFeed feed : feeds.keySet()) {
+        for (WatchFeed feed : List.copyOf(feeds.keySet())) {
             feeds.replace(feed, false);
             if (SqlErrors.isRejection(cause)) {
                 feed.refuse(cause);
