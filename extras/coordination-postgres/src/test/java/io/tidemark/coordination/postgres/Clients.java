@@ -56,7 +56,7 @@ final class Clients implements AutoCloseable {
         Await.until(view::toString, () -> view.values().keySet().equals(Set.of(paths)));
     }
 
-    static Txn create(String path) {
+    static Txn creation(String path) {
         return Txn.builder().create(Key.of(path), new byte[1]).build();
     }
 

@@ -6,7 +6,7 @@ import static io.tidemark.coordination.ContractCase.read;
 import static io.tidemark.coordination.postgres.Clients.TTL;
 import static io.tidemark.coordination.postgres.Clients.assertSays;
 import static io.tidemark.coordination.postgres.Clients.awaitKeys;
-import static io.tidemark.coordination.postgres.Clients.create;
+import static io.tidemark.coordination.postgres.Clients.creation;
 import static io.tidemark.coordination.postgres.Clients.owning;
 import static io.tidemark.coordination.postgres.Clients.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -75,7 +75,7 @@ class PostgresFailoverTest {
     private static void writeOnceReachable(Coordination client, String path) {
         Await.until(
                 () -> "a write of " + path,
-                () -> Await.value(client.commit(create(path)).handle((done, failed) -> failed == null)));
+                () -> Await.value(client.commit(creation(path)).handle((done, failed) -> failed == null)));
     }
 
     @Test
@@ -116,8 +116,8 @@ class PostgresFailoverTest {
         // The former primary returns. Only a client that has yet to choose is affected.
         primary.start();
         Coordination late = clients.open(uri(primary, standby));
-        assertSays("stop the former primary", Await.failure(CoordinationException.class, late.commit(create("/no"))));
-        committed(client.commit(create("/still")));
+        assertSays("stop the former primary", Await.failure(CoordinationException.class, late.commit(creation("/no"))));
+        committed(client.commit(creation("/still")));
         primary.close();
         writeOnceReachable(late, "/late");
         awaitKeys(view, "/owned", "/after", "/still", "/late");
@@ -137,7 +137,7 @@ class PostgresFailoverTest {
         // A cancelled wait ends with a warning, and not with an error.
         String cancel = "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
         CompletableFuture<TxnResult> write =
-                clients.open(uri(primary)).commit(create("/a")).toCompletableFuture();
+                clients.open(uri(primary)).commit(creation("/a")).toCompletableFuture();
         Await.until(() -> "the end of the write", write::isDone, () -> primary.sql(cancel));
         assertSays("no synchronous standby", Await.failure(OutcomeUnknownException.class, write));
     }

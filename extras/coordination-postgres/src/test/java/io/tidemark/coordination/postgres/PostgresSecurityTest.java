@@ -2,7 +2,7 @@ package io.tidemark.coordination.postgres;
 
 import static io.tidemark.coordination.ContractCase.committed;
 import static io.tidemark.coordination.postgres.Clients.assertSays;
-import static io.tidemark.coordination.postgres.Clients.create;
+import static io.tidemark.coordination.postgres.Clients.creation;
 
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
@@ -120,9 +120,9 @@ class PostgresSecurityTest extends RejectionContract {
                 Coordination untrusted = open("127.0.0.1", otherAuthority, Clients.patient());
                 Coordination anyName = open("localhost", tls().withoutHostnameCheck(), Clients.patient())) {
             for (Coordination client : List.of(otherName, untrusted)) {
-                assertSays("TLS handshake", Await.failure(AccessDeniedException.class, client.commit(create("/no"))));
+                assertSays("TLS handshake", Await.failure(AccessDeniedException.class, client.commit(creation("/no"))));
             }
-            committed(anyName.commit(create("/yes")));
+            committed(anyName.commit(creation("/yes")));
         }
     }
 

@@ -6,7 +6,7 @@ import static io.tidemark.coordination.ContractCase.read;
 import static io.tidemark.coordination.postgres.Clients.TTL;
 import static io.tidemark.coordination.postgres.Clients.assertSays;
 import static io.tidemark.coordination.postgres.Clients.awaitKeys;
-import static io.tidemark.coordination.postgres.Clients.create;
+import static io.tidemark.coordination.postgres.Clients.creation;
 import static io.tidemark.coordination.postgres.Clients.owning;
 import static io.tidemark.coordination.postgres.Clients.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -79,7 +79,7 @@ class PostgresTablesTest {
     void shouldCreateTheTablesWhenClientsStartTogether() {
         String uri = server.uri("together") + "&schema=Together-1";
         List<CompletionStage<TxnResult>> writes = IntStream.range(0, 6)
-                .mapToObj(i -> clients.open(uri).commit(create("/" + i)))
+                .mapToObj(i -> clients.open(uri).commit(creation("/" + i)))
                 .toList();
 
         assertEquals(
@@ -96,7 +96,7 @@ class PostgresTablesTest {
         server.sql("CREATE ROLE app LOGIN; CREATE ROLE reader LOGIN; CREATE SCHEMA managed");
         String uri = server.uri("c").replace("user=tidemark", "schema=managed&user=");
         Coordination app = clients.open(uri + "app");
-        assertSays("CREATE SCHEMA", Await.failure(AccessDeniedException.class, app.commit(create("/a"))));
+        assertSays("CREATE SCHEMA", Await.failure(AccessDeniedException.class, app.commit(creation("/a"))));
 
         server.sql("SET search_path = managed; "
                 + Files.readString(Path.of("src/main/resources/io/tidemark/coordination/postgres/schema.sql"))
@@ -106,7 +106,7 @@ class PostgresTablesTest {
         owning(app, "/a", TTL);
         Coordination reader = clients.open(uri + "reader");
         awaitKeys(watch(reader), "/a");
-        Await.failure(AccessDeniedException.class, reader.commit(create("/b")));
+        Await.failure(AccessDeniedException.class, reader.commit(creation("/b")));
     }
 
     @Test
@@ -133,7 +133,7 @@ class PostgresTablesTest {
         ((Logger) LoggerFactory.getLogger(PostgresCoordination.class)).addAppender(log);
         Coordination client = clients.open(server.uri("c").replace("/tidemark/", "/latin/"));
         List<CompletionStage<TxnResult>> writes = Stream.of("/a", "/日", "/é")
-                .map(path -> client.commit(create(path)))
+                .map(path -> client.commit(creation(path)))
                 .toList();
 
         assertEquals(
@@ -179,7 +179,7 @@ class PostgresTablesTest {
             send(out, "E", "\0".repeat(5));
 
             Await.until(() -> "the write", () -> read(other, "/frozen").isPresent());
-            committed(other.commit(create("/after")));
+            committed(other.commit(creation("/after")));
         }
     }
 
@@ -226,7 +226,7 @@ class PostgresTablesTest {
         createKey(client, "/a", "");
         server.sql("DROP SCHEMA dropped CASCADE");
 
-        assertSays("metadata rebuild", Await.failure(CoordinationException.class, client.commit(create("/b"))));
+        assertSays("metadata rebuild", Await.failure(CoordinationException.class, client.commit(creation("/b"))));
         assertNull(server.sql("SELECT to_regnamespace('dropped')"));
     }
 
