@@ -58,8 +58,11 @@
     <module>testing/kafka-tests</module>
   </modules>
   <properties>
-    <!-- The version of every module. ./release sets it. -->
+    <!-- The Maven version of every module. A build from source keeps this one, so that the projects that depend on it
+         keep getting the newest code. ./release sets it. -->
     <revision>0.1.0-SNAPSHOT</revision>
+    <!-- The release that the build reports. Between releases, it is the next one with -dev. ./release sets it. -->
+    <tidemark.release>0.6.0-dev</tidemark.release>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -533,9 +536,11 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- Brokers log their version at startup. -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
+              <manifestEntries>
+                <Implementation-Version>${tidemark.release}</Implementation-Version>
+              </manifestEntries>
             </archive>
           </configuration>
         </plugin>
