@@ -70,16 +70,16 @@
     <chronicle-queue.version>2026.4</chronicle-queue.version>
     <disruptor.version>4.0.0</disruptor.version>
     <errorprone.version>2.42.0</errorprone.version>
-    <grpc.version>1.82.0</grpc.version>
-    <jackson.version>2.22.3</jackson.version>
+    <grpc.version>1.85.1</grpc.version>
+    <jackson.version>2.22.4</jackson.version>
     <jcstress.version>0.16</jcstress.version>
     <jmh.version>1.37</jmh.version>
     <kafka.version>4.4.0</kafka.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <sbe.version>1.38.1</sbe.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <zookeeper.version>3.9.5</zookeeper.version>
+    <zookeeper.version>3.9.6</zookeeper.version>
     <argLine/>
     <skipTests>false</skipTests>
     <!-- Skips all integration tests. -->
@@ -326,7 +326,7 @@
       <dependency>
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcprov-jdk18on</artifactId>
-        <version>1.84</version>
+        <version>1.87</version>
       </dependency>
       <dependency>
         <groupId>io.grpc</groupId>
@@ -356,12 +356,12 @@
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.6.0-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-java</artifactId>
-        <version>3.25.8</version>
+        <version>3.25.9</version>
       </dependency>
       <dependency>
         <groupId>com.google.api.grpc</groupId>
@@ -371,13 +371,13 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <!-- What gRPC asks for; the checker itself stays at the last version that runs on Java 17. -->
-        <version>2.48.0</version>
+        <!-- At least what gRPC and Guava ask for; the checker itself stays at the last one for Java 17. -->
+        <version>2.53.0</version>
       </dependency>
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
-        <version>2.11.0</version>
+        <version>2.15.0</version>
       </dependency>
       <dependency>
         <groupId>org.checkerframework</groupId>
@@ -392,7 +392,22 @@
       <dependency>
         <groupId>commons-io</groupId>
         <artifactId>commons-io</artifactId>
-        <version>2.20.0</version>
+        <version>2.22.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.client5</groupId>
+        <artifactId>httpclient5</artifactId>
+        <version>5.6.5</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
+        <version>5.4.4</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5-h2</artifactId>
+        <version>5.4.4</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -402,7 +417,7 @@
       <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
-        <version>1.6.6</version>
+        <version>1.6.8</version>
       </dependency>
       <dependency>
         <groupId>net.jqwik</groupId>
@@ -432,12 +447,12 @@
       <dependency>
         <groupId>io.dropwizard.metrics</groupId>
         <artifactId>metrics-core</artifactId>
-        <version>4.2.33</version>
+        <version>4.2.40</version>
       </dependency>
       <dependency>
         <groupId>at.yawk.lz4</groupId>
         <artifactId>lz4-java</artifactId>
-        <version>1.14.0</version>
+        <version>1.14.1</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
