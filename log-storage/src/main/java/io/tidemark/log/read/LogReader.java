@@ -178,8 +178,11 @@ public final class LogReader {
                 // Retired by a change that the caller will notice.
                 return false;
             }
+            // The JVM may throw the InternalError of a mapped page at any later point. The slice is the only owner of
+            // the reference from the start, and can be closed twice, so that no such point releases it twice.
             boolean isTaken = false;
             try {
+                into.hold(mapping);
                 final DirectBuffer buffer = mapping.contents();
                 final int known = into.positionAfter(segment, fromOffset);
                 final int from = known >= 0 && continuesAt(buffer, known, size, fromOffset)
@@ -191,7 +194,7 @@ public final class LogReader {
                 }
             } finally {
                 if (!isTaken) {
-                    mapping.release();
+                    into.close();
                 }
             }
             walk.requireNoSegmentMissing(segment, fromOffset);
@@ -203,9 +206,7 @@ public final class LogReader {
         return BatchOrder.sizeAt(buffer, at, size) > 0 && BatchDescriptor.baseOffset(buffer, at) == offset;
     }
 
-    /**
-     * Collects batches from one whose offset is right. If there are any, the slice takes over the mapping reference.
-     */
+    /** Collects batches from one whose offset is right. The slice holds the mapping. */
     private boolean take(Segment segment, MappedFile mapping, int from, int maxBytes, long bound, SliceLease into) {
         final DirectBuffer buffer = mapping.contents();
         // A writer may have mapped the segment again and appended since this mapping was acquired.
@@ -247,9 +248,8 @@ public final class LogReader {
         if (buffer instanceof FileView file) {
             into.take(file.lease(from, at - from), 0, at - from, baseOffset, nextOffset);
             into.rememberSource(segment, from);
-            mapping.release();
         } else {
-            into.take(mapping, from, at - from, baseOffset, nextOffset);
+            into.select(from, at - from, baseOffset, nextOffset);
             into.rememberSource(segment, 0);
         }
         return true;

@@ -26,8 +26,18 @@ public final class SliceLease implements AutoCloseable {
 
     /** Takes over the caller's reference to a mapping and releases the previous one. */
     public void take(MappedFile held, int atIndex, int bytes, long firstOffset, long endOffset) {
+        hold(held);
+        select(atIndex, bytes, firstOffset, endOffset);
+    }
+
+    /** Like {@link #take}, but the slice is empty until {@link #select} is called. */
+    public void hold(MappedFile held) {
         close();
         mapping = held;
+    }
+
+    /** Sets the batches of the mapping that the slice holds. */
+    public void select(int atIndex, int bytes, long firstOffset, long endOffset) {
         index = atIndex;
         length = bytes;
         baseOffset = firstOffset;
