@@ -87,7 +87,9 @@
     <!-- Skips only the projects in src/it, which Maven builds as a user would. -->
     <example-projects.skip>${invoker.skip}</example-projects.skip>
     <!-- A JUnit tag expression that selects the tests. ./verify sets it. -->
-    <test.tags>any() | none()</test.tags>
+    <test.tags>!long</test.tags>
+    <!-- A subdirectory for the reports, so that a second run of a class keeps the report of the first. -->
+    <test.reports/>
     <!-- Most tests end before the optimizing compiler pays off. Those that need it are tagged "c2". -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -Xmn256m -XX:MetaspaceSize=256m</test.jvm>
     <test.c2.jvm>-XX:+UseParallelGC -Xmn768m -XX:MetaspaceSize=256m</test.c2.jvm>
@@ -106,9 +108,11 @@
     <test.fork.seconds>1800</test.fork.seconds>
     <!-- Compiled with the tests of each module, so that a module needs no other one to run its tests. -->
     <test.watchdog>${maven.multiModuleProjectDirectory}/testing/watchdog</test.watchdog>
+    <!-- The files that Checkstyle and Error Prone check, as patterns with commas between them. ./verify sets it. -->
+    <lint.files>**/*.java</lint.files>
     <javac.lint>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic</javac.lint>
-    <errorprone.args>-XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:ParameterName:ERROR</errorprone.args>
-    <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:UnannotatedSubPackages=io.tidemark.wire.sbe</nullaway.args>
+    <errorprone.args>-XepDisableWarningsInGeneratedCode -Xep:ParameterName:ERROR -Xep:NullAway:OFF</errorprone.args>
+    <nullaway.args>-XepDisableAllChecks -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:UnannotatedSubPackages=io.tidemark.wire.sbe</nullaway.args>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -589,6 +593,7 @@
           <version>3.6.1</version>
           <configuration>
             <groups>${test.tags}</groups>
+            <reportsDirectory>${project.build.directory}/failsafe-reports/${test.reports}</reportsDirectory>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
@@ -610,6 +615,34 @@
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>3.6.3</version>
+        </plugin>
+        <plugin>
+          <!-- For the check of the dependencies before a release. Later versions need Maven 3.9. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>versions-maven-plugin</artifactId>
+          <version>2.23.0</version>
+          <configuration>
+            <ignoredVersions>(?i).*[.-](alpha|beta|rc|cr|m|ea)[.-]?[0-9]*.*</ignoredVersions>
+            <processDependencyManagementTransitive>false</processDependencyManagementTransitive>
+          </configuration>
+        </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/main/java/**/*.java</include>
+                <include>src/test/java/**/*.java</include>
+                <include>testing/watchdog/java/**/*.java</include>
+              </includes>
+              <palantirJavaFormat>
+                <version>2.103.0</version>
+              </palantirJavaFormat>
+              <removeUnusedImports/>
+            </java>
+          </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -669,6 +702,7 @@
           <argLine>@{argLine} ${test.jvm} ${test.module.jvm}</argLine>
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
+          <reportsDirectory>${project.build.directory}/surefire-reports/${test.reports}</reportsDirectory>
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
@@ -720,7 +754,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- -Dminimal builds the jars only. It also deactivates the profiles that follow; -P activates one again. -->
+      <!-- -Dminimal builds the jars only. It also deactivates the profile dist, which -Pdist activates again. -->
       <id>minimal</id>
       <activation>
         <property>
@@ -730,33 +764,6 @@
       <properties>
         <skipTests>true</skipTests>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <!-- Makes the next build compile again. It would otherwise find the classes up to date and lint nothing. -->
-            <artifactId>maven-clean-plugin</artifactId>
-            <executions>
-              <execution>
-                <phase>process-test-classes</phase>
-                <goals>
-                  <goal>clean</goal>
-                </goals>
-                <configuration>
-                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
-                  <filesets>
-                    <fileset>
-                      <directory>${project.build.directory}/maven-status</directory>
-                      <includes>
-                        <include>**/inputFiles.lst</include>
-                      </includes>
-                    </fileset>
-                  </filesets>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <profile>
       <!-- ./verify activates this. -->
@@ -794,99 +801,32 @@
         </property>
       </activation>
       <properties>
+        <test.tags>any() | none()</test.tags>
         <test.timeout>2h</test.timeout>
         <test.halt.seconds>7500</test.halt.seconds>
         <test.fork.seconds>14400</test.fork.seconds>
       </properties>
     </profile>
     <profile>
-      <!-- Compiles again what ./verify compiled without the linters. It leaves the marker when it does that. -->
-      <id>relint</id>
-      <activation>
-        <file>
-          <exists>${basedir}/target/unlinted</exists>
-        </file>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-clean-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>relint</id>
-                <phase>initialize</phase>
-                <goals>
-                  <goal>clean</goal>
-                </goals>
-                <configuration>
-                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
-                  <filesets>
-                    <fileset>
-                      <directory>${project.build.directory}</directory>
-                      <includes>
-                        <include>maven-status/**/inputFiles.lst</include>
-                        <include>unlinted</include>
-                      </includes>
-                    </fileset>
-                  </filesets>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <id>lint</id>
-      <activation>
-        <property>
-          <name>!minimal</name>
-        </property>
-      </activation>
+      <!-- ./verify activates this after the first build of a run, so that the run compiles once. -->
+      <id>compiled</id>
       <build>
         <plugins>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
+              <skipMain>true</skipMain>
+              <skip>true</skip>
             </configuration>
-            <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs combine.children="append">
-                    <arg>${javac.lint}</arg>
-                    <arg>-Werror</arg>
-                    <arg>-Xplugin:ErrorProne ${errorprone.args} ${nullaway.args}</arg>
-                    <arg>-Xdoclint:all/package</arg>
-                    <arg>-Xdoclint:-missing</arg>
-                    <arg>-Xdoclint/package:-io.tidemark.wire.sbe</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-              <execution>
-                <id>default-testCompile</id>
-                <configuration>
-                  <compilerArgs combine.children="append">
-                    <arg>${javac.lint}</arg>
-                    <arg>-Werror</arg>
-                    <arg>-Xplugin:ErrorProne ${errorprone.args} -Xep:NullAway:OFF</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The linters that need no classes. -->
+      <id>style</id>
+      <build>
+        <plugins>
           <plugin>
             <artifactId>maven-enforcer-plugin</artifactId>
             <version>3.7.0</version>
@@ -918,20 +858,6 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
-            <configuration>
-              <java>
-                <includes>
-                  <include>src/main/java/**/*.java</include>
-                  <include>src/test/java/**/*.java</include>
-                  <include>testing/watchdog/java/**/*.java</include>
-                </includes>
-                <palantirJavaFormat>
-                  <version>2.103.0</version>
-                </palantirJavaFormat>
-                <removeUnusedImports/>
-              </java>
-            </configuration>
             <executions>
               <execution>
                 <goals>
@@ -952,6 +878,7 @@
               </dependency>
             </dependencies>
             <configuration>
+              <includes>${lint.files}</includes>
               <consoleOutput>true</consoleOutput>
               <violationSeverity>warning</violationSeverity>
             </configuration>
@@ -982,6 +909,73 @@
                   <sourceDirectories>
                     <sourceDirectory>${project.basedir}/src/test/java</sourceDirectory>
                   </sourceDirectories>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The linters that run in the compiler. -->
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+              <compilerArgs combine.children="append">
+                <arg>${javac.lint}</arg>
+                <arg>-Werror</arg>
+              </compilerArgs>
+            </configuration>
+            <executions>
+              <execution>
+                <!-- NullAway checks every file, because a change in one file can make another one wrong. -->
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne ${nullaway.args}</arg>
+                    <arg>-Xdoclint:all/package</arg>
+                    <arg>-Xdoclint:-missing</arg>
+                    <arg>-Xdoclint/package:-io.tidemark.wire.sbe</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Error Prone's own checks take four times as long as the compiler, so they see only lint.files. -->
+                <id>error-prone</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>testCompile</goal>
+                </goals>
+                <configuration>
+                  <useModulePath>false</useModulePath>
+                  <proc>none</proc>
+                  <compileSourceRoots>
+                    <root>${project.build.sourceDirectory}</root>
+                    <root>${project.build.testSourceDirectory}</root>
+                    <root>${test.watchdog}/java</root>
+                  </compileSourceRoots>
+                  <testIncludes>${lint.files}</testIncludes>
+                  <testExcludes>module-info.java</testExcludes>
+                  <outputDirectory>${project.build.directory}/error-prone</outputDirectory>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne ${errorprone.args}</arg>
+                    <arg>-implicit:none</arg>
+                  </compilerArgs>
                 </configuration>
               </execution>
             </executions>

@@ -1,6 +1,6 @@
 <?xml version="1.0"?>
 <!DOCTYPE module PUBLIC "-//Checkstyle//DTD Checkstyle Configuration 1.3//EN" "https://checkstyle.org/dtds/configuration_1_3.dtd">
-<!-- Size limits and seeds of test code. -->
+<!-- Size limits, seeds and assumptions of test code. -->
 <module name="Checker">
   <property name="severity" value="error"/>
   <module name="FileLength"><property name="max" value="800"/></module>
@@ -10,6 +10,10 @@
     <property name="message" value="Take the seed from TestSeed, so that a commit always runs the same cases."/>
   </module>
   <module name="TreeWalker">
+    <module name="MatchXpath">
+      <property name="query" value="//METHOD_CALL[(./IDENT | ./DOT/IDENT)[@text='assumeTrue' or @text='assumeFalse'] and not(./ELIST/COMMA)]"/>
+      <message key="matchxpath.match" value="Give a reason, which ./verify prints if it skips the test."/>
+    </module>
     <module name="MethodLength"><property name="max" value="70"/></module>
     <module name="ParameterNumber"><property name="max" value="6"/></module>
   </module>

@@ -17,7 +17,7 @@
     <test.c2.phase>test</test.c2.phase>
     <test.flag.phase>test</test.flag.phase>
     <!-- The second run of the tests, with the rules of Windows: which tests, and every how many crash points. -->
-    <windows.tags>windows &amp; !windows-long</windows.tags>
+    <windows.tags>windows &amp; !long &amp; !windows-long</windows.tags>
     <windows.crash.steps>11</windows.crash.steps>
     <!-- ./verify narrows the second run with this tag expression. -->
     <windows.selection>any()</windows.selection>

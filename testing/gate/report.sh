@@ -5,9 +5,48 @@ begin_report() {
   report=$(mktemp -d)
   trap 'rm -rf "$report"' EXIT
   mkdir -p target
-  # results has a line per test (see results.awk), failures has those of the build, and modules those that ended.
-  touch "$report"/{begun,results,failures,modules}
+  # results has a line per test (see results.awk), failures has those of the build, and steps a line per step.
+  touch "$report"/{results,failures,steps,unbuilt}
   report_began=$SECONDS
+}
+
+read_cpu() { # sets cpu to the CPU seconds of the processes that have ended. A subshell would start at zero.
+  times >"$report/times"
+  cpu=$(LC_ALL=C awk -F'[m.,s ]' 'NR == 2 { print ($1 + $5) * 60 + $2 + $6 }' "$report/times")
+}
+
+begin_step() { # begin_step NAME DESCRIPTION
+  step_log=target/verify-$1.log
+  step_description=$2
+  step_began=$SECONDS
+  read_cpu
+  step_cpu=$cpu
+  echo "verify: running $2; Maven writes to $step_log"
+  # modules lists those that have ended, and earlier counts the results of the earlier steps.
+  : >"$report/modules"
+  touch "$report/begun"
+  earlier=$(grep -c '' "$report/results" || true)
+}
+
+end_step() { # end_step STATUS: finds the failures that no test report shows, and prints them at once
+  local module failures crash='There was a timeout|forked VM terminated|error in the forked process|a test hangs'
+  for module in $modules; do
+    grep -qx "$module" "$report/modules" || read_results "$module"
+  done
+  failures=$(
+    sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?FAILURE .*/the build of this module failed: \1/p' "$step_log"
+    grep -E "^\[ERROR\].*($crash)" "$step_log" | sort -u | cut -c1-300 || true
+    if (($1 != 0)) || grep -q '^\[INFO\] BUILD FAILURE' "$step_log"; then
+      # The compiler and Checkstyle name each violation, Spotless names each file, and Maven names each failed goal.
+      grep -E '^\[(ERROR|WARN|WARNING)\] [^ ].*\.java:\[?[0-9]|^\[ERROR\] +[^ ]*\.java$|^\[ERROR\] (Failed to execute|Run .mvn)' "$step_log" |
+        awk '!seen[$0]++' | cut -c1-400 | sed -n 1,60p | grep . || tail -n 15 "$step_log"
+      echo "Maven failed; see $step_log"
+    fi
+  )
+  [ -z "$failures" ] || tee -a "$report/failures" <<<"$failures" | sed 's/^/  /'
+  sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?SKIPPED$/\1, because a module that it needs was not built/p' "$step_log" >"$report/unbuilt"
+  read_cpu
+  echo "$step_description ($((SECONDS - step_began)) s, $((cpu - step_cpu)) s of CPU time)" >>"$report/steps"
 }
 
 read_results() { # read_results MODULE: adds the test reports that this run wrote
@@ -23,8 +62,8 @@ read_results() { # read_results MODULE: adds the test reports that this run wrot
     true
 }
 
-count_results() { # count_results [MODULE]
-  awk -F'\t' -v module="${1:-}" 'module == "" || $1 == module { n[$2]++ }
+count_results() { # count_results [MODULE]: all results, or those of a module in this step
+  awk -F'\t' -v module="${1:-}" -v earlier="$earlier" 'module == "" || ($1 == module && NR > earlier) { n[$2]++ }
     END { printf "%d passed, %d failed, %d skipped", n["passed"], n["failed"], n["skipped"] }' "$report/results"
 }
 
@@ -37,33 +76,16 @@ has_result() { # has_result CLASS METHODS OUTCOME-REGEX. METHODS is a Surefire p
 
 # Reads Maven's output. The profile gate ends the build of each module with an execution named module-done.
 report_modules() {
-  local line module
+  local line module counts
   while IFS= read -r line; do
     [[ $line == *"(module-done) @ "* ]] || continue
     for module in $modules; do
       [[ $line == *"@ tidemark-${module##*/} "* && -d $module/src ]] || continue
       read_results "$module"
-      printf '%5d s  %-28s %s\n' $((SECONDS - report_began)) "$module" "$(count_results "$module")"
+      counts=$(count_results "$module")
+      [[ $counts == "0 passed, 0 failed, 0 skipped" ]] || printf '%5d s  %-28s %s\n' $((SECONDS - report_began)) "$module" "$counts"
     done
   done
-}
-
-report_build() { # report_build LOG STATUS: finds the failures that no test report shows
-  local module crash='There was a timeout|forked VM terminated|error in the forked process|a test hangs'
-  for module in $modules; do
-    grep -qx "$module" "$report/modules" || read_results "$module"
-  done
-  {
-    sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?FAILURE .*/the build of this module failed: \1/p' "$1"
-    grep -E "^\[ERROR\].*($crash)" "$1" | sort -u | cut -c1-300 || true
-    if (($2 != 0)); then
-      # The compiler and Checkstyle name each violation, and Maven names each failed goal.
-      grep -E '^\[(ERROR|WARN|WARNING)\] .*\.java:\[?[0-9]|^\[ERROR\] Failed to execute' "$1" | grep -v '^\[ERROR\]   *' |
-        awk '!seen[$0]++' | cut -c1-400 | sed -n 1,60p | grep . || tail -n 15 "$1"
-      echo "Maven failed; see $1"
-    fi
-  } >>"$report/failures"
-  sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?SKIPPED$/\1, because a module that it needs was not built/p' "$1" >"$report/unbuilt"
 }
 
 report_samples() { # report_samples KIND...: fails a kind that has no sample, or whose sample did not run
@@ -88,21 +110,19 @@ report_samples() { # report_samples KIND...: fails a kind that has no sample, or
   cat "$report/missing" >>"$report/failures"
 }
 
-print_slowest() { # adds up the runs of a class, such as that with the rules of Windows
-  [ -s "$report/results" ] || return 0
-  printf '\nThe slowest test classes:\n'
-  LC_ALL=C awk -F'\t' '{ sub(/[($].*/, "", $3); seconds[$3] += $5 }
-    END { for (class in seconds) printf "%5.0f s  %s\n", seconds[class], class }' "$report/results" | sort -rn | sed -n 1,5p
+print_list() { # print_list HEADING LINES
+  [ -z "$2" ] || printf '%s\n%s\n' "$1" "$(sed 's/^/  /' <<<"$2")"
 }
 
 print_summary() { # print_summary WHAT-THE-MODE-LEAVES-OUT: exits with 1 if anything failed
   local left_out failures
+  LC_ALL=C awk -F'\t' '{ printf "%8.2f s  %s  %s#%s\n", $5, $1, $3, $4 }' "$report/results" | sort -rn >target/verify-times.txt
   left_out=$(
     [ -z "$1" ] || echo "$1"
-    [ ! -f "$report/unbuilt" ] || cat "$report/unbuilt"
+    cat "$report/unbuilt"
     # A line per reason, with the classes that gave it.
     awk -F'\t' '$2 == "skipped" {
-        reason = $6 ~ /tidemark\.long/ ? "only ./verify --long runs them" : $6 == "" ? "no reason given" : $6
+        reason = $6 == "" ? "no reason given" : $6
         class = $3; sub(/[($].*/, "", class); sub(/.*\./, "", class)
         if (!seen[reason, class]++) classes[reason] = classes[reason] ", " class
       }
@@ -112,9 +132,11 @@ print_summary() { # print_summary WHAT-THE-MODE-LEAVES-OUT: exits with 1 if anyt
     awk -F'\t' '$2 == "failed" { print $3 "#" $4 ": " $6 "\n  see " $7 }' "$report/results"
     cat "$report/failures"
   )
-  [ -z "$left_out" ] || printf '\nLeft out:\n%s\n' "$(sed 's/^/  /' <<<"$left_out")"
-  [ -z "$failures" ] || printf '\nFailures:\n%s\n' "$(sed 's/^/  /' <<<"$failures")"
-  printf '\nverify: %s\n' "$(count_results)"
+  echo
+  print_list "Ran:" "$(cat "$report/steps")"
+  print_list "Did not run:" "$left_out"
+  print_list "Failures:" "$failures"
+  [ ! -s "$report/results" ] || printf '\nverify: %s\n' "$(count_results)"
   if [ -n "$failures" ]; then
     echo "verify: FAILED after $((SECONDS - report_began)) s"
     exit 1

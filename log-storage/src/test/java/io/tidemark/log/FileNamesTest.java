@@ -34,7 +34,7 @@ class FileNamesTest {
 
     @Test
     void shouldKeepBothNamesOnACaseSensitiveDisk() {
-        assumeFalse(disk.isWindows());
+        assumeFalse(disk.isWindows(), "Windows ignores the case of names");
         for (int run = 0; run < 2; run++) {
             try (LogStore store = open()) {
                 assertEquals(FileNames.CASE_SENSITIVE, store.fileNames());

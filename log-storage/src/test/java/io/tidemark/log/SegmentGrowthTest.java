@@ -184,7 +184,7 @@ class SegmentGrowthTest {
     @Test
     void shouldRejectOnlyTheBatchForWhichTheMappingCannotGrow() {
         final FaultyFileSystem disk = new FaultyFileSystem(1);
-        assumeTrue(disk.canMap(root));
+        assumeTrue(disk.canMap(root), "files are not mapped on Windows");
         try (Log log = open(root, disk, LogConfig.defaults())) {
             log.append(value(0, 900_000));
             disk.failAll(FaultyFileSystem.Call.MAP, path -> true, new NoSpaceException("injected"));
@@ -200,14 +200,14 @@ class SegmentGrowthTest {
 
     @Test
     void shouldUseMostOfAFileSizeLimitAndThenNameIt() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/prlimit")));
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/prlimit")), "prlimit is missing; Debian has it in util-linux");
         final List<String> limit = List.of("/usr/bin/prlimit", "--fsize=" + 10 * MIB);
         try (ForkedJvm child = ForkedJvm.start(
                 limit, root, Filler.class, List.of(root.resolve("data").toString()))) {
             final String output = child.awaitSuccess();
             assertTrue(output.contains("MiB=8,") || output.contains("MiB=9,"), output);
             // Other languages have another text for EFBIG.
-            assumeTrue(output.contains("File too large"), output);
+            assumeTrue(output.contains("File too large"), "the system reports its errors in another language");
             assertTrue(output.contains("raise ulimit -f or lower segmentBytes"), output);
             assertFalse(output.contains("free some space"), output);
         }
@@ -220,7 +220,7 @@ class SegmentGrowthTest {
     @ValueSource(strings = {"--as=1099511627776", "--fsize=1099511627776"})
     @Tag("slow")
     void shouldKeepGrowingInStepsUnderALimitOfTheProcess(String limit) throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/prlimit")));
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/prlimit")), "prlimit is missing; Debian has it in util-linux");
         try (ForkedJvm child = ForkedJvm.start(
                 List.of("/usr/bin/prlimit", limit),
                 root,

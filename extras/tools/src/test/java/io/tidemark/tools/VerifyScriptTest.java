@@ -20,12 +20,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code ./verify} and {@code .ci/run}, for a user who is not root, with a Maven that replays prepared results. */
 @DisabledOnOs(OS.WINDOWS)
 class VerifyScriptTest {
     private static final Path REPOSITORY = Path.of("../..");
-    private static final String TOOLS = "awk bash cat cp cut dirname find grep mkdir mktemp rm sed sort tail tee touch";
+    private static final String TOOLS =
+            "awk bash cat cp cut dirname find git grep mkdir mktemp rm sed sort tail tee touch tr xargs";
+    private static final String POM = """
+            <module>core</module>
+            <module>extras/middle</module>
+            <module>leaf</module>
+            <errorprone.version>1</errorprone.version>
+            """;
     private static final String SOURCE = "core/src/test/java/a/SampleTest.java";
     private static final String REPORT = "core/target/surefire-reports/TEST-a.SampleTest.xml";
     private static final String DONE = "[INFO] --- resources:3.5.0:testResources (module-done) @ tidemark-core ---\n";
@@ -45,12 +54,15 @@ class VerifyScriptTest {
 
     @BeforeEach
     void layOut() throws IOException {
-        for (String file : "verify .ci/run testing/gate/programs.sh testing/gate/report.sh testing/gate/results.awk"
-                .split(" ", -1)) {
+        List<String> scripts = new ArrayList<>(List.of("verify", ".ci/run"));
+        try (Stream<Path> parts = Files.list(REPOSITORY.resolve("testing/gate"))) {
+            parts.forEach(part -> scripts.add("testing/gate/" + part.getFileName()));
+        }
+        for (String file : scripts) {
             Files.createDirectories(root.resolve(file).getParent());
             Files.copy(REPOSITORY.resolve(file), root.resolve(file), StandardCopyOption.COPY_ATTRIBUTES);
         }
-        write("pom.xml", "<module>core</module>\n");
+        write("pom.xml", POM);
         String kinds = Files.readString(root.resolve("verify")).replaceFirst("(?s).*\nkinds=\\(([^)]*)\\).*", "$1");
         write(SOURCE, kinds.replaceAll("(\\S+)", "@Tag(\"sample-$1\")"));
         for (String program : List.of("etcd", "chromium", "kcat", "weed", "minio", "postgres", "pgbouncer")) {
@@ -65,6 +77,8 @@ class VerifyScriptTest {
                 echo "$@" >>calls
                 mkdir -p core/target/surefire-reports
                 [ ! -f report.xml ] || { cp report.xml %1$s && touch -t 209901010000 %1$s; }
+                case "$*" in *-amd*) cat reactor && exit ;; esac
+                if [ -f failing ] && echo "$@" | grep -qf failing; then cat failure && exit "$(cat failure-status)"; fi
                 cat output
                 exit "$(cat status)"
                 """.formatted(REPORT));
@@ -85,7 +99,7 @@ class VerifyScriptTest {
 
         Result result = run("./verify");
 
-        result.assertHas(0, "verify: 1 passed, 0 failed, 0 skipped", "./verify --full runs them");
+        result.assertHas(0, "verify: 1 passed, 0 failed, 0 skipped", "Ran:\n  the quick tests", "(./verify --full)");
         assertTrue(result.output.lines().anyMatch(line -> line.matches(".* s +core +1 passed.*")), result.output);
         assertFalse(result.output.contains("a test logged"), result.output);
         assertTrue(Files.readString(root.resolve("target/verify-gate.log")).contains("a test logged"));
@@ -175,18 +189,107 @@ class VerifyScriptTest {
     }
 
     @Test
-    void shouldRunTheRemainderWithTheLintersInCiEvenAfterAFailure() throws Exception {
-        maven(1, "[ERROR] Failed to execute goal\n", "");
+    void shouldLintFirstAndCompileOnceInCi() throws Exception {
+        Path compilerState = write("core/target/maven-status/compiler/compile/default-compile/inputFiles.lst", "");
 
-        run(".ci/run").assertHas(1);
+        run(".ci/run").assertHas(0, "Checkstyle, on all files", "(./verify --long)");
 
-        List<String> calls = Files.readAllLines(root.resolve("calls"));
-        assertEquals(2, calls.size(), calls::toString);
-        String samples = calls.get(0).replaceFirst(".*-Dtest.tags=!slow \\| (.*?) -D.*", "$1");
-        assertTrue(calls.get(1).contains("-Dtest.tags=slow & !(" + samples + ")"), calls::toString);
-        assertTrue(calls.get(1).contains("-Dtidemark.host.jdk=" + root + " "), calls::toString);
-        assertFalse(calls.get(1).matches(".*(!lint|skip).*"), calls::toString);
-        assertTrue(Files.exists(root.resolve("core/target/unlinted")), "the linters would find nothing to compile");
+        List<String> calls = calls();
+        assertEquals(4, calls.size(), calls::toString);
+        assertMatches(".* validate -Pstyle .*", calls.get(0));
+        assertMatches(".* package -Plint -DskipTests .*", calls.get(1));
+        assertFalse(Files.exists(compilerState), "the linters would find nothing to compile");
+        String samples = calls.get(2).replaceFirst(".*-Dtest.tags=!long & \\(!slow \\| (.*?)\\) -D.*", "$1");
+        assertTrue(calls.get(3).contains("-Dtest.tags=slow & !long & !(" + samples + ")"), calls::toString);
+        assertTrue(calls.get(3).contains("-Dtidemark.host.jdk=" + root + " "), calls::toString);
+        assertFalse(calls.get(3).contains("skip"), calls::toString);
+        calls.subList(2, 4).forEach(call -> assertMatches(".* -Pcompiled .*", call));
+    }
+
+    @Test
+    void shouldShowAFormatErrorAtOnceAndStillRunEveryTest() throws Exception {
+        // With --fail-never, Maven's status is 0.
+        failIf("Pstyle", 0, """
+                [INFO] BUILD FAILURE
+                [ERROR] Failed to execute goal spotless: The following files had format violations:
+                [ERROR]     src/main/java/a/Some.java
+                [ERROR]         +import a.Other;
+                """);
+
+        Result result = run(".ci/run");
+
+        result.assertHas(1, "verify: 2 passed");
+        assertMatches("(?s).*a/Some.java.*running the quick tests.*Failures:.*a/Some.java.*", result.output);
+    }
+
+    @Test
+    void shouldCompileWithoutTheLintersAfterALintError() throws Exception {
+        failIf("Plint", 1, "[ERROR] /core/Some.java:[3,7] [NullAway] may be null\n");
+
+        run(".ci/run").assertHas(1, "[NullAway] may be null", "verify: 2 passed");
+
+        assertFalse(calls().get(2).contains("-Pcompiled"), calls()::toString);
+        assertMatches(".* -Pcompiled .*", calls().get(3));
+    }
+
+    @Test
+    void shouldLintTheFilesThatDifferFromTheLintedCommit() throws Exception {
+        write("core/src/main/java/a/Old.java", "");
+        write("core/src/main/java/a/Edited.java", "");
+        commitAsLinted();
+        write("core/src/main/java/a/Edited.java", "class Edited {}");
+        write("leaf/src/test/java/b/NewTest.java", "");
+
+        run("./verify", "--lint").assertHas(0, "on the files that changed since HEAD");
+
+        calls().forEach(call -> assertTrue(call.contains(" -Dlint.files=a/Edited.java,b/NewTest.java "), call));
+        run("./verify", "--lint", "--long").assertHas(0, "on all files");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        ".mvn/checkstyle-test.xml, a new rule",
+        "pom.xml, <errorprone.version>2</errorprone.version>",
+        "testing/gate/linted-commit, 0123abcd"
+    })
+    void shouldLintAllFilesIfTheLintedCommitProvesNothing(String file, String content) throws Exception {
+        commitAsLinted();
+        write(file, content);
+
+        run("./verify", "--lint").assertHas(0, "on all files");
+    }
+
+    @Test
+    void shouldTestAChangedModuleWithItsDependentsAndTheReadersOfAChangedPage() throws Exception {
+        write("core/src/test/java/a/PageTest.java", "Path.of(\"../docs/page.md\")");
+        write("leaf/src/test/java/c/LeafIT.java", "");
+        commitAsLinted();
+        write("extras/middle/src/test/java/b/MiddleTest.java", "");
+        write("docs/page.md", "");
+        write("reactor", "[INFO] ---< io.tidemark:tidemark-middle >---\n[INFO] ---< io.tidemark:tidemark-leaf >---\n");
+
+        run("./verify", "--changed").assertHas(0, "the tests of the other modules");
+
+        assertMatches(".* validate -pl extras/middle -amd", calls().get(0));
+        assertMatches(".* -am -pl core,extras/middle,leaf .*includesFile.*", calls().get(1));
+        assertEquals(
+                List.of("b/MiddleTest.java", "a/PageTest.java", "NoSuchTest.java"),
+                Files.readAllLines(root.resolve("target/verify-gate.surefire")));
+        assertEquals(
+                List.of("c/LeafIT.java", "NoSuchIT.java"),
+                Files.readAllLines(root.resolve("target/verify-gate.failsafe")));
+    }
+
+    @Test
+    void shouldTestEverythingAfterAChangeOutsideTheModules() throws Exception {
+        commitAsLinted();
+        run("./verify", "--changed").assertHas(2, "no file has changed");
+        write("testing/watchdog/Shared.java", "");
+
+        run("./verify", "--changed").assertHas(0, "all modules are tested");
+
+        assertFalse(calls().get(0).contains("-pl"), calls()::toString);
+        run("./verify", "--module", "nowhere").assertHas(2, "directory=nowhere", "core extras/middle leaf");
     }
 
     @Test
@@ -200,6 +303,27 @@ class VerifyScriptTest {
         write("status", Integer.toString(status));
         write("output", output);
         write("report.xml", report);
+    }
+
+    private void failIf(String argument, int status, String output) throws IOException {
+        write("failing", argument);
+        write("failure-status", Integer.toString(status));
+        write("failure", output);
+    }
+
+    private List<String> calls() throws IOException {
+        return Files.readAllLines(root.resolve("calls"));
+    }
+
+    private static void assertMatches(String pattern, String text) {
+        assertTrue(text.matches(pattern), text);
+    }
+
+    private void commitAsLinted() throws IOException, InterruptedException {
+        write("testing/gate/linted-commit", "HEAD\n");
+        write(".gitignore", "target\ncalls\nreactor\n");
+        run("-c", "git init -q && git add . && git -c user.name=a -c user.email=a@example.org commit -qm first")
+                .assertHas(0);
     }
 
     private void program(String name, String script) throws IOException {

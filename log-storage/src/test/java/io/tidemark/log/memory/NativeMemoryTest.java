@@ -149,7 +149,7 @@ class NativeMemoryTest {
 
     @Test
     void shouldReuseAnArenaForOneOwnerAtATime() {
-        assumeTrue(NativeMemory.USES_ARENAS);
+        assumeTrue(NativeMemory.USES_ARENAS, "these need JDK 25 or newer, without the JVM flag");
         final NativeMemory first = NativeMemory.allocate(300_000);
         first.bytes().putLong(0, 42).limit(1);
         first.close();
@@ -166,7 +166,7 @@ class NativeMemoryTest {
 
     @Test
     void shouldCloseTheOldestSpareArenaBeyondEachLimit() {
-        assumeTrue(NativeMemory.USES_ARENAS);
+        assumeTrue(NativeMemory.USES_ARENAS, "these need JDK 25 or newer, without the JVM flag");
         for (final int size : List.of(MIB, 1024)) {
             final List<NativeMemory> held = new ArrayList<>();
             while (held.size() <= Math.min(SpareArenas.COUNT_MAX, SpareArenas.BYTES_MAX / size)) {
@@ -181,7 +181,7 @@ class NativeMemoryTest {
 
     @Test
     void shouldLeaveAnArenaToTheCollectorWhileAChannelWritesIt() throws Exception {
-        assumeTrue(NativeMemory.USES_ARENAS);
+        assumeTrue(NativeMemory.USES_ARENAS, "these need JDK 25 or newer, without the JVM flag");
         closeDuringAWrite();
         collectUntilUnmapped("file");
     }
