@@ -8,6 +8,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.Endpoint;
+import io.tidemark.metadata.Release;
 import io.tidemark.metrics.Metric;
 import io.tidemark.security.Principal;
 import java.time.Duration;
@@ -144,7 +145,7 @@ public final class Broker implements AutoCloseable {
             LOG.info(
                     "broker {} started: version={}, address={}, dataDirectory={}",
                     config.brokerId(),
-                    version(),
+                    Release.CURRENT,
                     broker.address(),
                     config.dataDirectory());
             lifecycle
@@ -162,11 +163,6 @@ public final class Broker implements AutoCloseable {
             monitor.awaitListeners(LISTENER_WAIT);
             throw failed;
         }
-    }
-
-    private static String version() {
-        String version = Broker.class.getPackage().getImplementationVersion();
-        return version == null ? "unpackaged" : version;
     }
 
     /** Returns the broker id. */

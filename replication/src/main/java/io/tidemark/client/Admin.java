@@ -5,6 +5,7 @@ import io.tidemark.log.TopicPartition;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
@@ -278,6 +279,18 @@ public interface Admin {
      * @throws TidemarkException if the broker is unknown or does not reply
      */
     Map<String, Long> brokerCounters(int brokerId);
+
+    /**
+     * Asks a broker for the release that it runs.
+     *
+     * @param brokerId the broker id
+     * @return a number such as {@code 0.6.0} or {@code 0.6.0-dev}, or {@code unknown} if the broker does not know it;
+     *     empty for release 0.5 or earlier
+     * @throws TidemarkException if the broker is unknown or does not reply
+     */
+    default Optional<String> brokerRelease(int brokerId) {
+        throw Unimplemented.method(Admin.class, "brokerRelease", this);
+    }
 
     /**
      * Asks a broker for the members of the embedded ZooKeeper. The broker need not run one of them.

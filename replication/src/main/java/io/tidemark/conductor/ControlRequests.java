@@ -16,6 +16,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.Release;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -44,6 +45,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.agrona.MutableDirectBuffer;
@@ -383,7 +385,8 @@ final class ControlRequests {
     }
 
     private void describe(long connectionId, long correlationId) {
-        Map<String, Long> counters = host.counters();
+        Map<String, Long> counters = new TreeMap<>(host.counters());
+        counters.put(Release.COUNTER_PREFIX + Release.CURRENT, 1L);
         DescribeBrokerReplyEncoder reply = writer.describeBrokerReply();
         DescribeBrokerReplyEncoder.CountersEncoder group = reply.correlationId(correlationId)
                 .code(ErrorCode.NONE.code())

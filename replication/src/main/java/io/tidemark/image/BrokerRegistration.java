@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param partitionMemoryBytes the heap that the broker has for partitions, or 0 if it states no limit
  * @param fileNames how the disk of the data directory treats names
  * @param knowsLostEntries whether the release tells an entry that is marked as {@link Replica#LOST} from an old one
+ * @param release unchecked text that is only for display; empty for releases up to 0.5
  */
 public record BrokerRegistration(
         int broker,
@@ -40,7 +41,8 @@ public record BrokerRegistration(
         long copiedAt,
         long partitionMemoryBytes,
         FileNames fileNames,
-        boolean knowsLostEntries) {
+        boolean knowsLostEntries,
+        String release) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -98,7 +100,8 @@ public record BrokerRegistration(
                 copiedAt,
                 partitionMemoryBytes,
                 fileNames,
-                false);
+                false,
+                "");
     }
 
     /**
@@ -138,7 +141,8 @@ public record BrokerRegistration(
                 copiedAt,
                 partitionMemoryBytes,
                 fileNames,
-                knowsLostEntries);
+                knowsLostEntries,
+                release);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

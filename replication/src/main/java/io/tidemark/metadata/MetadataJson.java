@@ -66,6 +66,9 @@ public final class MetadataJson {
             if (registration.knowsLostEntries()) {
                 json.writeBooleanField("knowsLostEntries", true);
             }
+            if (!registration.release().isEmpty()) {
+                json.writeStringField("release", registration.release());
+            }
             Endpoint kafka = registration.kafka();
             if (kafka != null) {
                 json.writeStringField("kafkaHost", kafka.host());
@@ -92,7 +95,8 @@ public final class MetadataJson {
                 fields.has("copiedAt") ? fields.longField("copiedAt") : 0,
                 fields.has("partitionMemoryBytes") ? fields.longField("partitionMemoryBytes") : 0,
                 fields.has("fileNames") ? fields.constant("fileNames", FileNames.class) : FileNames.CASE_SENSITIVE,
-                fields.has("knowsLostEntries") && fields.booleanField("knowsLostEntries")));
+                fields.has("knowsLostEntries") && fields.booleanField("knowsLostEntries"),
+                fields.has("release") ? fields.text("release") : ""));
     }
 
     public static byte[] encode(TopicState topic) {

@@ -18,6 +18,7 @@ import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.Release;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
@@ -256,7 +257,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         for (var counter : reply.counters()) {
             counters.put(counter.name(), counter.value());
         }
-        assertEquals(counters(), counters);
+        assertEquals(Map.of("a", 1L, "b", 2L, "release." + Release.CURRENT, 1L), counters);
         assertEquals(ensembleMembers(), EnsembleText.decode(reply.ensembleMembers()));
     }
 

@@ -10,6 +10,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.fixture.ClusterViews;
+import io.tidemark.metadata.Release;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -265,16 +266,22 @@ class ClusterCommandsTest {
         assertTrue(
                 table.outLines().get(0).matches("cluster=\\S{36} controller=1 controllerEpoch=1 topics=1 partitions=2"),
                 table.describe());
-        assertTrue(table.outLines().get(2).matches(" +1  " + address + " +- +1  running +2 +2 +0%"), table.describe());
+        assertTrue(
+                table.outLines().get(2).matches(" +1  " + address + " +- +1  running +2 +2 +0%  " + Release.CURRENT),
+                table.describe());
         assertEquals(
                 "offline=0 belowMinIsr=0 underReplicated=0 reassigning=0",
                 table.outLines().get(3),
                 table.describe());
-        assertEquals(4, table.outLines().size(), table.describe());
+        assertEquals(
+                "release " + Release.CURRENT + ": brokers=1", table.outLines().get(4), table.describe());
+        assertEquals(5, table.outLines().size(), table.describe());
         CommandRun json = on("cluster", "describe", "--json");
         assertTrue(json.out().contains("\"controller\":1,"), json.describe());
         assertTrue(
-                json.out().contains("\"status\":\"running\",\"leads\":2,\"preferred\":2,\"imbalancePercent\":0}],"),
+                json.out()
+                        .contains("\"status\":\"running\",\"leads\":2,\"preferred\":2,\"imbalancePercent\":0,"
+                                + "\"release\":\"" + Release.CURRENT + "\"}],"),
                 json.describe());
         assertTrue(json.out().contains("],\"offline\":[],"), json.describe());
     }

@@ -3,7 +3,9 @@ package io.tidemark.broker.internal;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.Release;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
@@ -70,6 +72,7 @@ public final class BrokerMetrics {
         }
         ClusterImage image = image();
         snapshot.add(MetricName.BROKER_RUNNING, state.isRunning() ? 1 : 0);
+        snapshot.add(MetricName.BROKER_RELEASE, 1, Release.CURRENT);
         snapshot.add(MetricName.CONTROLLER_ACTIVE, state.isRunning() && image.controllerBroker() == brokerId ? 1 : 0);
         snapshot.add(MetricName.CONTROLLER_EPOCH, image.controllerEpoch());
         disk.addTo(snapshot);
@@ -82,6 +85,9 @@ public final class BrokerMetrics {
         // The metadata of a broker that is not registered may be outdated.
         if (state.isRunning()) {
             snapshot.add(MetricName.BROKERS_REGISTERED, image.brokers().size());
+            for (BrokerRegistration broker : image.brokers().values()) {
+                snapshot.add(MetricName.BROKERS_BY_RELEASE, 1, Release.shown(broker.release()));
+            }
             snapshot.add(MetricName.PARTITIONS_OFFLINE, 0);
             image.forEachPartition((id, known) -> {
                 int leader = known.state().leader().broker();

@@ -3,6 +3,7 @@ package io.tidemark.conductor.session;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.Endpoint;
 import io.tidemark.log.FileNames;
+import io.tidemark.metadata.Release;
 import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +48,7 @@ public record BrokerProfile(
                 kept.copiedAt(),
                 partitionMemoryBytes,
                 fileNames,
-                true);
+                true,
+                Release.CURRENT);
     }
 }

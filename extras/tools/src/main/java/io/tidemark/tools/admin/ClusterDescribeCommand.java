@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 /** {@code tidemark cluster describe}. */
 @Command(
         name = "describe",
-        description = "Shows brokers, the controller, the members of an embedded ZooKeeper, and the partitions"
-                + " that need attention: offline, below their"
+        description = "Shows brokers and their releases, the controller, the members of an embedded ZooKeeper,"
+                + " and the partitions that need attention: offline, below their"
                 + " minimum of in-sync replicas, under-replicated, or being reassigned.")
 final class ClusterDescribeCommand extends ClientCommand implements Callable<Integer> {
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
@@ -36,12 +36,14 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
             Map<Integer, Map<String, Long>> counters = counters(admin, report);
             ClusterHealth health =
                     ClusterHealth.of(report, counters, EnsembleReport.ask(admin, counters.keySet(), err()));
+            ReleaseReport releases = ReleaseReport.ask(admin, report.brokers(), counters.keySet(), err());
             Map<Integer, DrainState> drained = drained(admin, report, health);
             if (json) {
-                ClusterPrinter.json(out(), report, health, drained);
+                ClusterPrinter.json(out(), report, health, releases, drained);
             } else {
-                ClusterPrinter.table(out(), report);
+                ClusterPrinter.table(out(), report, releases);
                 health.ensemble().table(out());
+                releases.lines(out());
                 drained.forEach((broker, state) -> out().println(ClusterPrinter.name(state) + ": broker=" + broker));
                 ClusterPrinter.problems(out(), health);
             }

@@ -15,17 +15,27 @@ import java.util.Map;
 
 /** Prints clusters as tables or as JSON. Stateless. */
 final class ClusterPrinter {
-    private static final String BROKER = "%6s  %-24s %-12s %11s  %-8s %6s %9s %9s%n";
+    private static final String BROKER = "%6s  %-24s %-12s %11s  %-8s %6s %9s %9s  %s%n";
     private static final String PARTITION = "%-16s %-24s %9s  %6s  %-12s %-12s %-10s %-10s%n";
 
     private ClusterPrinter() {}
 
-    static void table(PrintStream out, ClusterReport report) {
+    static void table(PrintStream out, ClusterReport report, ReleaseReport releases) {
         ClusterDescription cluster = report.cluster();
         out.println("cluster=" + LogText.escape(cluster.clusterId()) + " controller="
                 + (cluster.controller() < 0 ? "none" : cluster.controller()) + " controllerEpoch="
                 + cluster.controllerEpoch() + " topics=" + report.topics() + " partitions=" + report.partitions());
-        out.printf(BROKER, "broker", "address", "rack", "incarnation", "status", "leads", "preferred", "imbalance");
+        out.printf(
+                BROKER,
+                "broker",
+                "address",
+                "rack",
+                "incarnation",
+                "status",
+                "leads",
+                "preferred",
+                "imbalance",
+                "release");
         for (BrokerDescription broker : cluster.brokers()) {
             ClusterReport.Share share = report.share(broker.id());
             out.printf(
@@ -37,7 +47,8 @@ final class ClusterPrinter {
                     status(broker),
                     share.leads(),
                     share.preferred(),
-                    share.imbalancePercent() + "%");
+                    share.imbalancePercent() + "%",
+                    releases.of(broker.id()));
         }
         StringBuilder counts = new StringBuilder();
         report.troubled()
@@ -79,7 +90,12 @@ final class ClusterPrinter {
         return state.name().toLowerCase(Locale.ROOT);
     }
 
-    static void json(PrintStream out, ClusterReport report, ClusterHealth health, Map<Integer, DrainState> drained) {
+    static void json(
+            PrintStream out,
+            ClusterReport report,
+            ClusterHealth health,
+            ReleaseReport releases,
+            Map<Integer, DrainState> drained) {
         JsonText.print(out, json -> {
             json.writeStartObject();
             for (DrainState state : DrainState.values()) {
@@ -90,12 +106,13 @@ final class ClusterPrinter {
                                 .filter(id -> drained.get(id) == state)
                                 .toList());
             }
-            write(json, report, health);
+            write(json, report, health, releases);
             json.writeEndObject();
         });
     }
 
-    private static void write(JsonGenerator json, ClusterReport report, ClusterHealth health) throws IOException {
+    private static void write(JsonGenerator json, ClusterReport report, ClusterHealth health, ReleaseReport releases)
+            throws IOException {
         ClusterDescription cluster = report.cluster();
         json.writeStringField("clusterId", cluster.clusterId());
         json.writeNumberField("controller", cluster.controller());
@@ -109,6 +126,7 @@ final class ClusterPrinter {
             json.writeString(problem);
         }
         json.writeEndArray();
+        releases.write(json);
         health.ensemble().write(json);
         json.writeArrayFieldStart("brokers");
         for (BrokerDescription broker : cluster.brokers()) {
@@ -123,6 +141,7 @@ final class ClusterPrinter {
             json.writeNumberField("leads", share.leads());
             json.writeNumberField("preferred", share.preferred());
             json.writeNumberField("imbalancePercent", share.imbalancePercent());
+            json.writeStringField("release", releases.of(broker.id()));
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -9,11 +9,14 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * A summary of cluster health. Immutable.
  *
+ * @param brokers the ids of the live brokers, and of those that are down and have replicas
  * @param shares leadership counts by live broker id
  * @param troubled the partitions with each concern; a partition may have several
  */
@@ -21,6 +24,7 @@ record ClusterReport(
         ClusterDescription cluster,
         int topics,
         int partitions,
+        SortedSet<Integer> brokers,
         Map<Integer, Share> shares,
         Map<Concern, List<Place>> troubled) {
     /** Why a partition needs attention. */
@@ -81,10 +85,13 @@ record ClusterReport(
         }
         Map<Integer, Share> shares = new TreeMap<>();
         cluster.brokers().forEach(broker -> shares.put(broker.id(), new Share(0, 0, 0)));
+        SortedSet<Integer> brokers = new TreeSet<>(shares.keySet());
         int count = 0;
         for (TopicDescription topic : topics) {
             count += topic.partitions().size();
             for (PartitionDescription partition : topic.partitions()) {
+                brokers.addAll(partition.assignment());
+                brokers.addAll(partition.adding());
                 Place place = new Place(topic.name(), partition);
                 int leader = cluster.isOffline(partition) ? -1 : partition.leader();
                 int first = partition.assignment().get(0);
@@ -101,6 +108,7 @@ record ClusterReport(
                 cluster,
                 topics.size(),
                 count,
+                Collections.unmodifiableSortedSet(brokers),
                 Collections.unmodifiableMap(shares),
                 Collections.unmodifiableMap(troubled));
     }

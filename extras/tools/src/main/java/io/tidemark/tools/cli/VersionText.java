@@ -1,5 +1,6 @@
 package io.tidemark.tools.cli;
 
+import io.tidemark.metadata.Release;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
@@ -15,9 +16,9 @@ public final class VersionText implements IVersionProvider {
     @Override
     public String[] getVersion() throws IOException {
         return new String[] {
-            "tidemark " + read("version", "(unknown version)"),
+            "tidemark " + Release.CURRENT,
             "java " + System.getProperty("java.version"),
-            "commit " + commit(System.getProperty("tidemark.commit", ""), read("commit", ""))
+            "commit " + commit(System.getProperty("tidemark.commit", ""), commitOfBuild())
         };
     }
 
@@ -30,13 +31,13 @@ public final class VersionText implements IVersionProvider {
                 .orElse("unknown");
     }
 
-    private static String read(String key, String fallback) throws IOException {
+    private static String commitOfBuild() throws IOException {
         Properties properties = new Properties();
-        try (InputStream in = VersionText.class.getResourceAsStream("/io/tidemark/tools/" + key + ".properties")) {
+        try (InputStream in = VersionText.class.getResourceAsStream("/io/tidemark/tools/commit.properties")) {
             if (in != null) {
                 properties.load(in);
             }
         }
-        return properties.getProperty(key, fallback);
+        return properties.getProperty("commit", "");
     }
 }

@@ -8,6 +8,7 @@ import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.metadata.Release;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -52,12 +53,12 @@ class ClusterReportTest {
     @Test
     void shouldPrintBrokersAndConcerns() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        ClusterPrinter.table(new PrintStream(bytes, true, StandardCharsets.UTF_8), report());
+        ClusterPrinter.table(new PrintStream(bytes, true, StandardCharsets.UTF_8), report(), releases());
         List<String> lines = bytes.toString(StandardCharsets.UTF_8).lines().toList();
 
         assertEquals("cluster=c controller=2 controllerEpoch=7 topics=1 partitions=6", lines.get(0));
-        assertTrue(lines.get(2).matches(" +1  h1:1001 +left +11  running +3 +6 +50%"), lines.get(2));
-        assertTrue(lines.get(3).matches(" +2  h2:1002 +- +21  leaving +0 +0 +0%"), lines.get(3));
+        assertTrue(lines.get(2).matches(" +1  h1:1001 +left +11  running +3 +6 +50%  0.6.0"), lines.get(2));
+        assertTrue(lines.get(3).matches(" +2  h2:1002 +- +21  leaving +0 +0 +0%  0.5 or earlier"), lines.get(3));
         assertEquals("offline=3 belowMinIsr=1 underReplicated=2 reassigning=1", lines.get(4));
         assertTrue(lines.get(6).matches("offline +t +1 +none +1 +1,2 +- +- *"), lines.get(6));
         assertTrue(lines.get(12).matches("reassigning +t +5 +1 +1,2 +1,2 +3 +2 *"), lines.get(12));
@@ -71,12 +72,23 @@ class ClusterReportTest {
                 new PrintStream(bytes, true, StandardCharsets.UTF_8),
                 report(),
                 ClusterHealth.of(report(), Map.of(), new EnsembleReport(List.of())),
+                releases(),
                 Map.of());
         String json = bytes.toString(StandardCharsets.UTF_8);
 
         assertTrue(json.contains("\"belowMinIsr\":[{\"topic\":\"t\",\"partition\":4,\"leader\":1,"), json);
         assertTrue(json.contains("\"adding\":[3],\"removing\":[2]}]}"), json);
         assertTrue(json.contains("\"rack\":\"left\",\"incarnation\":11,\"status\":\"running\",\"leads\":3,"), json);
+    }
+
+    @Test
+    void shouldListTheBrokersOfEachReleaseAndThoseThatAreDown() {
+        assertEquals(
+                List.of("release 0.5 or earlier: brokers=2", "release 0.6.0: brokers=1", "release unknown: brokers=3"),
+                printed(releases()::lines).lines().toList());
+        ClusterHealth health = ClusterHealth.of(report(), Map.of(), new EnsembleReport(List.of()));
+        String json = printed(out -> ClusterPrinter.json(out, report(), health, releases(), Map.of()));
+        assertTrue(json.contains("\"releases\":{\"0.5 or earlier\":[2],\"0.6.0\":[1],\"unknown\":[3]}"), json);
     }
 
     @Test
@@ -122,8 +134,12 @@ class ClusterReportTest {
         assertTrue(health.problems().contains(line), health.toString());
         assertTrue(printed(out -> TopicPrinter.table(out, topic)).contains(line));
         assertTrue(printed(out -> TopicPrinter.json(out, topic)).contains(field));
-        assertTrue(printed(out -> ClusterPrinter.json(out, report, health, Map.of()))
+        assertTrue(printed(out -> ClusterPrinter.json(out, report, health, releases(), Map.of()))
                 .contains(field));
+    }
+
+    private static ReleaseReport releases() {
+        return new ReleaseReport(report().brokers(), Map.of(1, "0.6.0", 2, Release.EARLIER));
     }
 
     private static String printed(Consumer<PrintStream> printer) {

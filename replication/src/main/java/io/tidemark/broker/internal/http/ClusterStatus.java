@@ -7,6 +7,7 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
+import io.tidemark.metadata.Release;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -239,6 +240,7 @@ final class ClusterStatus {
         json.writeNumberField(
                 "leaders",
                 partitions.stream().filter(partition -> partition.leader == id).count());
+        json.writeStringField("release", broker == null ? null : Release.shown(broker.release()));
     }
 
     private void writePartition(JsonGenerator json, Partition partition) throws IOException {

@@ -436,6 +436,13 @@ public final class ClientAdmin implements Admin {
     }
 
     @Override
+    public Optional<String> brokerRelease(int brokerId) {
+        return context.agent()
+                .ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()))
+                .release();
+    }
+
+    @Override
     public List<EnsembleMember> ensembleMembers(int brokerId) {
         return context.agent()
                 .ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()))

@@ -8,6 +8,7 @@ import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.EnsembleText;
+import io.tidemark.metadata.Release;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
@@ -18,13 +19,14 @@ import io.tidemark.wire.sbe.DescribeBrokerReplyDecoder;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Asks one broker for its counters and its view of the embedded ensemble. */
+/** Asks one broker for its counters, its release and its view of the embedded ensemble. */
 final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
     /** The content of a reply. */
-    record Reply(Map<String, Long> counters, List<EnsembleMember> ensemble) {}
+    record Reply(Map<String, Long> counters, Optional<String> release, List<EnsembleMember> ensemble) {}
 
     private final int broker;
     private final Metadata metadata;
@@ -76,11 +78,18 @@ final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
                     "a different broker replied at this address: broker=" + reply.brokerId());
         } else {
             final Map<String, Long> counters = new TreeMap<>();
+            Optional<String> release = Optional.empty();
             for (DescribeBrokerReplyDecoder.CountersDecoder counter : reply.counters()) {
                 final long value = counter.value();
-                counters.put(counter.name(), value);
+                final String name = counter.name();
+                if (name.startsWith(Release.COUNTER_PREFIX)) {
+                    release = Optional.of(Release.shown(name.substring(Release.COUNTER_PREFIX.length())));
+                } else {
+                    counters.put(name, value);
+                }
             }
-            complete(new Reply(Collections.unmodifiableMap(counters), EnsembleText.decode(reply.ensembleMembers())));
+            complete(new Reply(
+                    Collections.unmodifiableMap(counters), release, EnsembleText.decode(reply.ensembleMembers())));
         }
     }
 }

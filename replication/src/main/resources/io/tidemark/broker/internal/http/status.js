@@ -304,6 +304,7 @@ const tables = {
     textColumn('Address', row => row.address),
     textColumn('Rack', row => row.rack || null),
     numberColumn('Leads', row => row.leaders),
+    textColumn('Release', row => row.release),
   ], statusColumn),
   ensemble: new Table('ensemble', [
     textColumn('Member', row => row.id),
@@ -427,6 +428,15 @@ function renderNotices() {
   ]);
 }
 
+/** A broker that is down may return with any release. */
+function releaseCard(brokers) {
+  const counts = new Map();
+  brokers.map(broker => broker.release ?? 'unknown').sort(collator.compare)
+      .forEach(release => counts.set(release, (counts.get(release) ?? 0) + 1));
+  if (counts.size <= 1) return ['Release', [...counts.keys()][0] ?? UNKNOWN, counts.size && 'on all brokers'];
+  return ['Release', 'Mixed', [...counts].map(([release, number]) => `${number} × ${release}`).join(', ')];
+}
+
 function renderOverview(matches, isShown, pageSize) {
   const {brokers, topics, partitions, groups} = cluster;
   const internal = topics.filter(topic => topic.internal).length;
@@ -436,6 +446,7 @@ function renderOverview(matches, isShown, pageSize) {
     ['Topics', count(topics.length), internal && `${internal} of them internal`],
     ['Partitions', count(partitions.length)],
     ['Consumer groups', count(groups.length)],
+    releaseCard(brokers),
   ]);
   tables.brokers.show(brokers, 10);
   byId('ensemble').hidden = cluster.ensembleMembers.length === 0;

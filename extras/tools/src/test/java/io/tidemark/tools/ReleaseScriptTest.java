@@ -1,0 +1,121 @@
+package io.tidemark.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code ./release}, with a Git that serves a directory as HEAD, and a Maven that keeps its sources and stops. */
+@DisabledOnOs(OS.WINDOWS)
+class ReleaseScriptTest {
+    private static final Path REPOSITORY = Path.of("../..");
+    private static final int MAVEN_STATUS = 7;
+    private static final String UPGRADING = "docs/operations/upgrading.md";
+    private static final String DEPENDENCIES = "docs/guide/dependencies.md";
+
+    @TempDir
+    Path root;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            Unreleased | 0.6.0          | section=Unreleased; rename it to the release
+            Unreleased | 0.5.0          | section=Unreleased; rename it to the release
+            0.6        | 0.5.0          | version=0.5.0, newest=0.6.0; run ./release 0.6.0
+            0.6        | 0.6.1          | version=0.6.1, newest=0.6.0
+            0.6.1      | 0.6.10         | version=0.6.10, newest=0.6.1
+            0.6        | 0.6.0-SNAPSHOT | usage: ./release VERSION
+            """)
+    void shouldRejectAnotherNumberBeforeItBuilds(String heading, String version, String advice) throws Exception {
+        String output = release(heading, version, 2);
+
+        assertTrue(output.contains(advice), output);
+        assertFalse(Files.exists(root.resolve("built")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.6, 0.6.0", "0.6.1, 0.6.1-rc1"})
+    void shouldWriteTheNumberIntoThePomAndTheDependenciesOfThePages(String heading, String version) throws Exception {
+        release(heading, version, MAVEN_STATUS);
+
+        assertTrue(built("pom.xml").contains("<revision>" + version + "</revision>"));
+        assertTrue(built("pom.xml").contains("<tidemark.release>" + version + "</tidemark.release>"));
+        assertTrue(built("README.md").contains("<version>" + version + "</version>"));
+        assertTrue(built(DEPENDENCIES).contains("io.tidemark:tidemark-bom:" + version + "\""));
+        for (String page : List.of("README.md", DEPENDENCIES)) {
+            assertFalse(built(page).contains("SNAPSHOT<") || built(page).contains("SNAPSHOT\""), page);
+        }
+        assertEquals(Files.readString(REPOSITORY.resolve(UPGRADING)), built(UPGRADING));
+    }
+
+    @Test
+    void shouldReportNoEarlierReleaseThanTheChangelog() throws IOException {
+        List<String> sections = Files.readAllLines(REPOSITORY.resolve("CHANGELOG.md")).stream()
+                .filter(line -> line.startsWith("## "))
+                .map(line -> line.split(" ", -1)[1])
+                .toList();
+        boolean isUnreleased = sections.get(0).equals("Unreleased");
+        String newest = sections.get(isUnreleased ? 1 : 0);
+        String reported = CommandRun.of("--version").outLines().get(0).replaceFirst("tidemark ([\\d.]+).*", "$1");
+
+        int order = Arrays.compare(parts(reported), parts(newest));
+        assertTrue(
+                isUnreleased ? order > 0 : order == 0,
+                "set tidemark.release in pom.xml to the release that the changelog's first section will be: reported="
+                        + reported + ", newest=" + newest);
+    }
+
+    private static int[] parts(String number) {
+        return Stream.of((number + ".0").split("\\.", -1))
+                .limit(3)
+                .mapToInt(Integer::parseInt)
+                .toArray();
+    }
+
+    private String release(String heading, String version, int status) throws IOException, InterruptedException {
+        for (String file : List.of("pom.xml", "extras/bom/pom.xml", "README.md", DEPENDENCIES, UPGRADING)) {
+            write("head/" + file, Files.readString(REPOSITORY.resolve(file)));
+        }
+        write("head/CHANGELOG.md", "# Changelog\n\n## " + heading + "\n\n## 0.5 (commit a8016c0d)\n");
+        write(".git", "");
+        program("git", "case $1 in show) cat head/CHANGELOG.md ;; archive) tar -c -f - -C head . ;; esac");
+        program("mvn", "cp -R . \"$BUILT\"; exit " + MAVEN_STATUS);
+        program("jar", "");
+        program("openssl", "");
+        Files.copy(REPOSITORY.resolve("release"), root.resolve("release"));
+        ProcessBuilder builder = new ProcessBuilder("bash", "release", version)
+                .directory(root.toFile())
+                .redirectErrorStream(true);
+        builder.environment().put("PATH", root.resolve("bin") + ":" + System.getenv("PATH"));
+        builder.environment().put("BUILT", root.resolve("built").toString());
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(status, process.waitFor(), output);
+        return output;
+    }
+
+    private String built(String file) throws IOException {
+        return Files.readString(root.resolve("built").resolve(file));
+    }
+
+    private void program(String name, String script) throws IOException {
+        assertTrue(write("bin/" + name, "#!/bin/sh\n" + script + "\n").toFile().setExecutable(true));
+    }
+
+    private Path write(String file, String text) throws IOException {
+        Files.createDirectories(root.resolve(file).getParent());
+        return Files.writeString(root.resolve(file), text);
+    }
+}

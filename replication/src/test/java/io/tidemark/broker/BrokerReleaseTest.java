@@ -1,0 +1,59 @@
+package io.tidemark.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Admin;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.Release;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How a broker reports its own release and those of the others. */
+class BrokerReleaseTest {
+    @TempDir
+    Path root;
+
+    @Test
+    void shouldStateItsReleaseApartFromItsCounters() {
+        assertTrue(Release.CURRENT.matches("\\d+\\.\\d+\\.\\d+(-.+)?"), Release.CURRENT);
+        try (Cluster cluster = new Cluster(root)) {
+            Broker broker = cluster.start(1);
+            Admin admin = broker.client().admin();
+
+            assertEquals(Optional.of(Release.CURRENT), admin.brokerRelease(1));
+            assertFalse(admin.brokerCounters(1).toString().contains(Release.CURRENT));
+            assertEquals(1, new Series(broker::metrics).value("broker.release", "version", Release.CURRENT));
+        }
+    }
+
+    @Test
+    void shouldCountTheRegisteredBrokersByRelease() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
+                Cluster cluster = new Cluster(root)) {
+            Series metrics = new Series(cluster.start(1)::metrics);
+            register(cluster, 2, silent, "");
+            register(cluster, 3, silent, ",\"release\":\"1\\u001b[2J\\\"<b>\"");
+            register(cluster, 4, silent, ",\"release\":\"" + "1".repeat(65) + "\"");
+            register(cluster, 5, silent, ",\"release\":\"" + "1".repeat(64) + "\"");
+
+            metrics.await(5, "brokers.registered");
+            assertEquals(1, metrics.value("brokers.by.release", "version", Release.CURRENT));
+            assertEquals(1, metrics.value("brokers.by.release", "version", "0.5 or earlier"));
+            assertEquals(2, metrics.value("brokers.by.release", "version", "unknown"));
+            assertEquals(1, metrics.value("brokers.by.release", "version", "1".repeat(64)));
+        }
+    }
+
+    private static void register(Cluster cluster, int id, ServerSocket address, String moreFields) {
+        cluster.write(MetadataKeys.brokerId(id), """
+                {"broker":%d,"incarnation":1,"intactSince":1,"storedSince":1,"host":"127.0.0.1","port":%d,\
+                "rack":"","storageId":"s","status":"RUNNING"%s}""".formatted(id, address.getLocalPort(), moreFields));
+    }
+}
