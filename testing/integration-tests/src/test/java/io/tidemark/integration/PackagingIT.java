@@ -12,6 +12,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.metadata.Release;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.watchdog.OptionalProgram;
@@ -316,7 +317,7 @@ final class PackagingIT {
     void shouldRunTheCliOutsideTheCheckout() throws Exception {
         String version = run(List.of(cli.toString(), "--version"));
 
-        assertTrue(version.contains(VERSION), version);
+        assertTrue(version.contains("tidemark " + Release.CURRENT + "\n"), version);
         assertTrue(version.contains("\ncommit "), version);
     }
 
