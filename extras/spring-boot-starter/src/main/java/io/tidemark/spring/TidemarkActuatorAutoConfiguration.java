@@ -23,6 +23,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 
 /** Adds the broker to the application's readiness state. With Actuator and Micrometer, adds health and meters too. */
@@ -30,6 +31,7 @@ import org.springframework.context.annotation.Primary;
         after = {TidemarkAutoConfiguration.class, TidemarkMachineAutoConfiguration.class},
         beforeName = "org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration")
 @Conditional(Conditions.Enabled.class)
+@Import(BeanNames.class)
 public final class TidemarkActuatorAutoConfiguration {
     private static final String HEALTH_ENABLED =
             "${management.health.tidemark.enabled:${management.health.defaults.enabled:true}}";
@@ -37,7 +39,7 @@ public final class TidemarkActuatorAutoConfiguration {
     TidemarkActuatorAutoConfiguration() {}
 
     /** Replaces Spring Boot's bean. It is primary because early releases of Spring Boot 3 keep their own beside it. */
-    @Bean
+    @Bean(BeanNames.PREFIX + "tidemarkAvailability")
     @Primary
     @ConditionalOnBean(Broker.class)
     @ConditionalOnMissingBean(ApplicationAvailability.class)

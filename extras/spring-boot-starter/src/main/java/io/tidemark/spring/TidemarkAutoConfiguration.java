@@ -29,6 +29,7 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -44,6 +45,7 @@ import org.springframework.core.env.PropertySources;
  */
 @AutoConfiguration
 @Conditional(Conditions.Enabled.class)
+@Import(BeanNames.class)
 public final class TidemarkAutoConfiguration {
     private static final Logger LOG = LoggerFactory.getLogger(TidemarkAutoConfiguration.class);
 
@@ -99,7 +101,7 @@ public final class TidemarkAutoConfiguration {
      * Created only for a broker that needs it, and so destroyed after that broker and before the data source. It
      * follows Flyway and Liquibase, which may create the tables, and may reject a schema that already has some.
      */
-    @Bean
+    @Bean(BeanNames.PREFIX + "tidemarkDataSourceClient")
     @Lazy
     @DependsOnDatabaseInitialization
     @Conditional(Conditions.BrokerAllowed.class)

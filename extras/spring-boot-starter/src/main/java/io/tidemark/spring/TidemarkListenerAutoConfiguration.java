@@ -11,35 +11,37 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Runs the {@link TidemarkListener} methods, creates the topics of beans, and provides a {@link TidemarkTemplate}. */
 @AutoConfiguration(after = TidemarkAutoConfiguration.class)
 @Conditional(Conditions.Enabled.class)
+@Import(BeanNames.class)
 public final class TidemarkListenerAutoConfiguration {
     TidemarkListenerAutoConfiguration() {}
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "tidemarkTraces")
     Traces tidemarkTraces(ObjectProvider<ObservationRegistry> registries) {
         return new Traces(SingletonSupplier.of(() -> registries.getIfUnique(() -> ObservationRegistry.NOOP)));
     }
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "tidemarkTopics")
     TopicBeans tidemarkTopics(ConfigurableListableBeanFactory beans) {
         return new TopicBeans(beans);
     }
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "tidemarkTemplate")
     @Lazy
     @ConditionalOnSingleCandidate(Client.class)
-    @ConditionalOnMissingBean(name = "tidemarkTemplate")
+    @ConditionalOnMissingBean(name = BeanNames.PREFIX + "tidemarkTemplate")
     TidemarkTemplate tidemarkTemplate(
             Client client, ConfigurableListableBeanFactory beans, TopicBeans topics, Traces traces) {
         return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces);
     }
 
-    @Bean
+    @Bean(BeanNames.PREFIX + "tidemarkListeners")
     @Lazy(false)
     ListenerContainer tidemarkListeners(
             ConfigurableListableBeanFactory beans,
