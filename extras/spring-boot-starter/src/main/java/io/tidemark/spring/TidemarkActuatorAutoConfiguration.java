@@ -24,7 +24,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
 
 /** Adds the broker to the application's readiness state. With Actuator and Micrometer, adds health and meters too. */
 @AutoConfiguration(
@@ -33,6 +35,7 @@ import org.springframework.context.annotation.Primary;
 @Conditional(Conditions.Enabled.class)
 @Import(BeanNames.class)
 public final class TidemarkActuatorAutoConfiguration {
+    private static final String READINESS = "management.health.tidemark.readiness.enabled";
     private static final String HEALTH_ENABLED =
             "${management.health.tidemark.enabled:${management.health.defaults.enabled:true}}";
 
@@ -40,13 +43,15 @@ public final class TidemarkActuatorAutoConfiguration {
 
     /** Replaces Spring Boot's bean. It is primary because early releases of Spring Boot 3 keep their own beside it. */
     @Bean(BeanNames.PREFIX + "tidemarkAvailability")
+    @Lazy(false)
     @Primary
     @ConditionalOnBean(Broker.class)
     @ConditionalOnMissingBean(ApplicationAvailability.class)
-    @ConditionalOnExpression(
-            "${management.health.tidemark.readiness.enabled:${management.health.tidemark.enabled:true}}")
-    ApplicationAvailabilityBean tidemarkAvailability(ObjectProvider<Broker> brokers) {
-        return new BrokerAvailability(brokers);
+    @ConditionalOnExpression("${" + READINESS + ":${management.health.tidemark.enabled:true}}")
+    ApplicationAvailabilityBean tidemarkAvailability(ObjectProvider<Broker> brokers, Environment environment) {
+        // The condition has accepted the value, which may be an expression.
+        boolean isContinuous = !environment.getProperty(READINESS, "false").equalsIgnoreCase("false");
+        return new BrokerAvailability(brokers, isContinuous);
     }
 
     /** Health for Spring Boot 3. */

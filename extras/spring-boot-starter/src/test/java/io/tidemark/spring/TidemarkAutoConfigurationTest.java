@@ -277,7 +277,7 @@ final class TidemarkAutoConfigurationTest {
     void shouldLeaveReadinessAloneOnRequest() {
         var base = withBroker();
         Map.of(
-                        base,
+                        base.withPropertyValues("management.health.tidemark.readiness.enabled=true"),
                         false,
                         base.withPropertyValues("management.health.tidemark.readiness.enabled=false"),
                         true,
@@ -289,6 +289,9 @@ final class TidemarkAutoConfigurationTest {
                     context.getBean(Broker.class).abort();
                     AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
                     assertEquals(isExpected, isAccepting(context));
+                    assertEquals(
+                            isExpected,
+                            context.getBeansOfType(BrokerAvailability.class).isEmpty());
                 }));
     }
 
