@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 /** Runs the inventory in three processes with embedded ZooKeeper and 128 MiB of heap each. */
 @Timeout(300)
 @Tag("slow")
+@Tag("long")
 final class InventoryTest {
     @Test
     void shouldSellExactlyTheStockInALinearizableHistory() throws Exception {

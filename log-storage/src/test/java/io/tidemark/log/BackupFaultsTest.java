@@ -14,6 +14,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.watchdog.MemoryDisk;
 import io.tidemark.watchdog.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -12,6 +12,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.remote.Home;
 import io.tidemark.log.remote.RemoteFile;
+import io.tidemark.watchdog.MemoryDisk;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;

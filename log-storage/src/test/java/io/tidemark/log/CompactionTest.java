@@ -15,6 +15,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -56,6 +57,7 @@ class CompactionTest {
     @ParameterizedTest
     @EnumSource(Compression.class)
     @Tag("slow")
+    @Tag("windows-long")
     void shouldMatchModelWithSmallKeyMap(Compression compression) {
         final SplittableRandom random = new SplittableRandom(compression.label().hashCode());
         table.builder.compression(compression);

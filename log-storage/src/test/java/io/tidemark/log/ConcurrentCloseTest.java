@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.watchdog.MemoryDisk;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;

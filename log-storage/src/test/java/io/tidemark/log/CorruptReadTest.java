@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.SmallLog.Stored;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

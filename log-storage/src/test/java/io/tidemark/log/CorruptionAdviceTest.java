@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -205,6 +207,7 @@ class CorruptionAdviceTest {
 
     @ParameterizedTest
     @MethodSource("cases")
+    @Sampled(every = 5)
     void shouldEndWithAWorkingLog(Case error) throws Exception {
         final String message = provoke(error, root.resolve("data"), root.resolve("backup"));
         final List<Advice> advised = Arrays.stream(Advice.values())

@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.watchdog.Sampled;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -193,6 +194,7 @@ class CrashTest {
     // log that was deleted does not come back.
     @ParameterizedTest
     @EnumSource
+    @Sampled
     void shouldRecoverFromACrashAtEveryStepOfEveryDeletion(LogDurability durability) {
         final CrashWalk walk = walk(CrashTest::shrinking, durability, 1, 1);
         assertTrue(walk.points.get() > 200 / CrashWalk.STEPS, () -> "points=" + walk.points);
@@ -202,6 +204,7 @@ class CrashTest {
     // -Dtidemark.long=true (tens of thousands, a minute).
     @ParameterizedTest
     @EnumSource
+    @Sampled(first = 2)
     void shouldRecoverFromACrashAtEveryStepOfEveryRecovery(LogDurability durability) {
         final CrashWalk walk =
                 walk(CrashTest::briefly, durability, 1, Boolean.getBoolean(WHOLE) ? Integer.MAX_VALUE : 3);

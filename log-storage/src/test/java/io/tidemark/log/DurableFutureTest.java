@@ -13,6 +13,7 @@ import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.state.FlushWaiters;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

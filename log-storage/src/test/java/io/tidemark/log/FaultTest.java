@@ -10,6 +10,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -166,6 +167,7 @@ class FaultTest {
     // ST-09, ST-16: ENOSPC at every call.
     @Test
     @Tag("slow")
+    @Tag("windows-long")
     void shouldKeepItsPromisesWhenAnyCallFindsNoSpace() {
         walk(FaultTest::script, () -> new NoSpaceException("No space left on device"));
         walk(FaultTest::shrinking, () -> new NoSpaceException("No space left on device"));

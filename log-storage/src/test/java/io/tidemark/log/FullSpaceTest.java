@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.FullSpaceRun.Feature;
 import io.tidemark.log.FullSpaceRun.Space;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestSeed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ class FullSpaceTest {
 
     @ParameterizedTest(name = "{0} {1} seed={2}")
     @MethodSource("combinations")
+    @Sampled(every = 5)
     void shouldResumeAndLoseNothing(Space space, Set<Feature> features, long seed) throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             try (FullSpaceRun run = new FullSpaceRun(

@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -196,6 +198,7 @@ class InPlaceReadTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("slow")
+    @Sampled
     void shouldSurviveStaleCursorsAndDiskErrors(boolean isUnchecked) throws IOException, InterruptedException {
         try (ForkedJvm jvm = ForkedJvm.start(root, MisuseMain.class, List.of(root.toString(), "" + isUnchecked))) {
             jvm.awaitSuccess();

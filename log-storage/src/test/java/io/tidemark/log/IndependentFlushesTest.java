@@ -7,6 +7,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.store.StoreBudgets;
+import io.tidemark.watchdog.MemoryDisk;
 import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -511,6 +512,7 @@ class LogRetentionTest {
     // ST-10: a close while maintenance deletes always ends, cleanly, and the next start scans nothing.
     @Test
     @Tag("slow")
+    @Tag("windows-long")
     void shouldCloseCleanlyWhileSegmentsAreDeleted(@TempDir(factory = MemoryDisk.class) Path memory) {
         final LogConfig config = small().retentionAge(Duration.ofMinutes(10)).build();
         for (int round = 0; round < ROUNDS; round++) {

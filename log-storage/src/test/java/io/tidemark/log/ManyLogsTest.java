@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.CountingFileSystem;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -117,6 +118,7 @@ class ManyLogsTest {
     // After a clean shutdown, opening a 1 GiB log reads only the last few of its thousand batch headers. The files are
     // sparse but valid.
     @Test
+    @Tag("long")
     void shouldReadNoDataOfLargeLogsAfterACleanStop(@TempDir(factory = MemoryDisk.class) Path root) throws IOException {
         final byte[] head = new byte[100];
         final int batchBytes = headOfLargeBatch(head);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -84,6 +85,7 @@ class ReadOnlyProcessTest {
 
     @ParameterizedTest
     @EnumSource(Workload.class)
+    @Sampled
     void shouldFollowAWriterThroughKills(Workload workload) throws IOException, InterruptedException {
         final Path data = root.resolve("data");
         Log.open(data).close();

@@ -15,6 +15,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,6 +12,7 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -118,6 +119,7 @@ class ResourceShortageTest {
     }
 
     @Test
+    @Tag("windows-long")
     void shouldResumeWhicheverCallLacksADescriptor() throws IOException {
         for (final Call call :
                 new FaultyFileSystem().isWindows() ? List.of(Call.OPEN) : List.of(Call.OPEN, Call.SYNC_DIRECTORY)) {
@@ -161,12 +163,14 @@ class ResourceShortageTest {
     }
 
     @Test
+    @Tag("windows-long")
     void shouldResumeWhicheverOverwriteLacksSpace() throws IOException {
         failEach(Call.WRITE, new NoSpaceException("injected"), true);
     }
 
     @Test
     @EnabledOnOs(OS.LINUX)
+    @Tag("windows-long")
     void shouldResumeAfterTheHostUsedAllDescriptors() throws IOException, InterruptedException {
         final List<String> limited = List.of("bash", "-c", "ulimit -n 256; exec \"$0\" \"$@\"");
         try (ForkedJvm jvm = ForkedJvm.start(

@@ -8,6 +8,7 @@ import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.tail.OpenLogBatches;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -89,6 +90,7 @@ class ReverseCursorTest {
 
     @Test
     @Tag("slow")
+    @Tag("windows-long")
     void shouldReturnWhatAForwardReadReturns() {
         final long seed = Long.getLong("tidemark.seed", 45);
         System.out.println("ReverseCursorTest: replay with -Dtidemark.seed=" + seed);

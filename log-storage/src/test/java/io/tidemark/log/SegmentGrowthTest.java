@@ -13,6 +13,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.watchdog.MemoryDisk;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;

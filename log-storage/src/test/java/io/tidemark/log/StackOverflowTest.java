@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +72,7 @@ class StackOverflowTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10, 5000})
+    @Sampled
     void shouldKeepAppendingFlushingAndCommitting(int size) throws Exception {
         final long end;
         try (Log log = Log.openShared(directory, CONFIG)) {

@@ -11,6 +11,8 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -185,6 +187,7 @@ class StaleFilesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Sampled
     void shouldGiveTheLogOfTheLastBackup(boolean isCompacted) throws Exception {
         final long first = Long.getLong("tidemark.stale.seed", 1);
         final int seeds = Integer.getInteger("tidemark.stale.seeds", Boolean.getBoolean("tidemark.long") ? 200 : 8);

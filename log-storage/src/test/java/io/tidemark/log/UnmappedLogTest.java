@@ -14,6 +14,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;

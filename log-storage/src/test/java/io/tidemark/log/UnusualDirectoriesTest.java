@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;

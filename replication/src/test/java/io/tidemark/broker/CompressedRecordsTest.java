@@ -192,6 +192,7 @@ class CompressedRecordsTest {
     // the consumer stops at the first unreadable batch.
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldNameTheArtifactThatIsMissing() throws Exception {
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.contains("zstd"))

@@ -73,6 +73,7 @@ class DataPathAllocationTest {
 
     // R=3, one record at a time: each completes the parked fetches of two followers and a consumer.
     @Test
+    @Tag("long")
     void shouldAllocateNothingForAFetch() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(3);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Brokers and clients with names that have several addresses, in a child JVM whose hosts file replaces DNS. */
 @Tag("slow")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
+@Tag("long")
 class HostNamesTest {
     @Test
     void shouldFindTheUsableAddressOfEachName(@TempDir Path directory) throws Exception {

@@ -8,6 +8,7 @@ import io.tidemark.client.ConsumerGroupDescription;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.GroupsTopic;
 import java.io.IOException;
@@ -45,6 +46,7 @@ class ListenerFailoverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Sampled(first = 2)
     void shouldHandleEveryRecordOrMakeItADeadLetter(boolean isTransactional) throws IOException {
         Random random = new Random(TestSeed.get());
         try (Cluster cluster = new Cluster(root)) {

@@ -12,6 +12,7 @@ import io.tidemark.log.TransactionMarker;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.ProducerMemory;
 import io.tidemark.partition.ProducerTable;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.AbortedRanges;
 import java.nio.file.Path;
@@ -184,6 +185,7 @@ class CommittedReadsTest {
         "50, 600, 1, false",
         "15000, 4, 4, false"
     })
+    @Sampled(every = 2)
     void shouldNeedAboutAsManyFetchesAsAnUncommittedRead(int producers, int rounds, int batches, boolean isStaggered) {
         Partition partition = new Partition(DEFAULT_BUDGET).interleave(producers, rounds, batches, isStaggered);
         for (int maxBytes : List.of(MIB, 16 << 10)) {

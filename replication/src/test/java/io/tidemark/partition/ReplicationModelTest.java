@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.watchdog.Sampled;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -147,6 +148,7 @@ class ReplicationModelTest {
     // Shows that the search can fail.
     @ParameterizedTest
     @MethodSource("mistakes")
+    @Sampled
     void shouldFindEachMistake(ModelWorld.Mistake mistake) {
         Durability durability = mistake.name().endsWith("BEFORE_FORCE") ? Durability.FSYNCED : Durability.REPLICATED;
         String broken = null;

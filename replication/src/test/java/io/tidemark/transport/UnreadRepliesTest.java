@@ -10,6 +10,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
+import io.tidemark.watchdog.Sampled;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -109,6 +110,7 @@ class UnreadRepliesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("slow")
+    @Sampled
     void shouldKeepManyStalledConnectionsWithinTheBudgetAndDeliverLater(boolean isTls) {
         listen(isTls);
         List<Integer> sent = new ArrayList<>();

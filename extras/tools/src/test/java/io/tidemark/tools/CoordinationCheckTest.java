@@ -88,6 +88,7 @@ class CoordinationCheckTest {
     }
 
     @Test
+    @Tag("long")
     void shouldCheckEtcdAndLeaveNothing() throws Exception {
         try (Launcher launcher = Launcher.of(root, Tidemark.class)) {
             String address = "127.0.0.1:"

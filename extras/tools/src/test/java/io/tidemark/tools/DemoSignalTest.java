@@ -61,6 +61,7 @@ class DemoSignalTest {
 
     // SIGKILL prevents cleanup, but the children detect their parent's exit.
     @Test
+    @Tag("long")
     void shouldLeaveNoProcessAfterItsOwnSigkill() {
         ChildProcess running = startDemo();
 

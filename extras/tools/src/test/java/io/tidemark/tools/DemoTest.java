@@ -92,6 +92,7 @@ class DemoTest {
     }
 
     @Test
+    @Tag("long")
     void shouldMoveFromPostgresAndBack() throws IOException {
         OptionalProgram.require(LocalPostgres.program().map(Path::toString).orElse("postgres"), LocalPostgres.ADVICE);
         shouldAccountForEveryRecordWhateverIsKilled("leader", "postgresql", true);
@@ -107,6 +108,7 @@ class DemoTest {
     }
 
     @Test
+    @Tag("long")
     void shouldFailOverInOneProcessWithSecurityAndRejectOtherClients() {
         CommandRun run =
                 CommandRun.of("demo", "--secure", "--coordination", "local", "--records", Integer.toString(RECORDS));
@@ -204,6 +206,7 @@ class DemoTest {
     }
 
     @Test
+    @Tag("long")
     void shouldLeaveNoKeysInAnExistingService() throws Exception {
         try (Launcher launcher = Launcher.of(root, Tidemark.class)) {
             String address = "127.0.0.1:"

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class EmbeddedDemoTest {
     @Test
+    @Tag("long")
     void shouldKeepEveryAcknowledgedRecordWhenAHostIsKilled(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("result.json");
 

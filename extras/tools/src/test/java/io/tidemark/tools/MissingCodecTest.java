@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code log verify} in a JVM that cannot open compressed batches: one finding says so, the rest is checked. */
 @Tag("slow")
+@Tag("long")
 class MissingCodecTest {
     @TempDir
     Path root = Path.of("");

@@ -10,6 +10,7 @@ import io.tidemark.client.Client;
 import io.tidemark.coordination.Await;
 import io.tidemark.tools.system.Terminal;
 import io.tidemark.tools.system.Worker;
+import io.tidemark.watchdog.Sampled;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.InputStream;
@@ -35,6 +36,7 @@ class OutageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"lane-0", "sync-0", "conductor", "maintenance"})
+    @Sampled
     void shouldExitWhenAThreadFails(String kind) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, UTF_8);

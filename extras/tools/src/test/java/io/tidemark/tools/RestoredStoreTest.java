@@ -18,6 +18,7 @@ import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -117,6 +118,7 @@ class RestoredStoreTest {
 
     @ParameterizedTest
     @MethodSource("restores")
+    @Sampled
     void shouldStopARunningBroker(String backEnd, String directory, String cause) throws IOException {
         serve(backEnd);
         Broker broker = start(1);

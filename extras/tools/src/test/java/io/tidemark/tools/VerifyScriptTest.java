@@ -202,7 +202,7 @@ class VerifyScriptTest {
         String samples = calls.get(2).replaceFirst(".*-Dtest.tags=!long & \\(!slow \\| (.*?)\\) -D.*", "$1");
         assertTrue(calls.get(3).contains("-Dtest.tags=slow & !long & !(" + samples + ")"), calls::toString);
         assertTrue(calls.get(3).contains("-Dtidemark.host.jdk=" + root + " "), calls::toString);
-        assertFalse(calls.get(3).contains("skip"), calls::toString);
+        assertFalse(calls.get(3).matches(".*(javadoc|projects|clients).skip.*"), calls::toString);
         calls.subList(2, 4).forEach(call -> assertMatches(".* -Pcompiled .*", call));
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.jmh.compare;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.watchdog.Sampled;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +87,7 @@ class BenchmarkSmokeTest {
     @ParameterizedTest
     @MethodSource("otherBenchmarks")
     @Tag("slow")
+    @Sampled(every = 8)
     void runs(String name) throws RunnerException {
         var options = new OptionsBuilder()
                 .include(Pattern.quote(name) + "$")

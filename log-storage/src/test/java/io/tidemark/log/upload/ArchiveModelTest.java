@@ -2,6 +2,7 @@ package io.tidemark.log.upload;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,7 @@ class ArchiveModelTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Sampled(every = 4)
     void shouldDetect(ArchiveModel.Mutant mutant) {
         final AssertionError violation = assertThrows(AssertionError.class, () -> {
             for (long seed = 0; seed < MUTANT_SEEDS_MAX; seed++) {

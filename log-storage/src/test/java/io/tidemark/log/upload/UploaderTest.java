@@ -13,6 +13,7 @@ import io.tidemark.log.WriterFencedException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -210,6 +211,7 @@ class UploaderTest {
 
     @ParameterizedTest
     @CsvSource({"retention, 1000", "forever, 1000", "archiveOnly, 1000", "queue, 1000", "noGrace, 1000"})
+    @Sampled(every = 2)
     void shouldMergeAndDownloadLittleForALogThatIsWrittenEveryMinute(String kind, int bytes) throws IOException {
         final long ageMs = IS_LONG ? 7 * DAY : DAY;
         log.retention = kind.equals("forever") ? RetentionRules.KEEP_ALL : new RetentionRules(ageMs, Long.MAX_VALUE);

@@ -16,6 +16,7 @@ import io.tidemark.metadata.Release;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.watchdog.Sampled;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -207,6 +208,7 @@ final class PackagingIT {
     /** The jar also relocates Agrona. */
     @ParameterizedTest
     @EnumSource
+    @Sampled(first = 2)
     void shouldRunFromAMergedJarWithoutOptions(Jdk jdk) throws Exception {
         String output = run(java(jdk, "-jar", HOSTS + "/plain/target/merged.jar"));
 
@@ -216,6 +218,7 @@ final class PackagingIT {
 
     @ParameterizedTest
     @EnumSource
+    @Sampled(first = 2)
     void shouldRunOnTheModulePathWithoutOptions(Jdk jdk) throws Exception {
         String path = HOSTS + "/plain/target/host.jar" + File.pathSeparator + HOSTS + "/plain/target/dependency";
 
@@ -227,6 +230,7 @@ final class PackagingIT {
 
     @ParameterizedTest
     @EnumSource
+    @Sampled(first = 2)
     void shouldLetAnyClassBeTheFirstWithoutOptions(Jdk jdk) throws Exception {
         String classPath =
                 System.getProperty("java.class.path") + File.pathSeparator + HOSTS + "/plain/target/dependency/*";
@@ -278,6 +282,7 @@ final class PackagingIT {
 
     /** The flag that releases up to 0.4 needed still works. */
     @Test
+    @Tag("long")
     void shouldRunOnTheModulePathWithTheFlag() throws Exception {
         runModular(Jdk.BUILD, "--add-exports=java.base/jdk.internal.misc=org.agrona");
     }

@@ -76,6 +76,7 @@ final class ReadmeIT {
     }
 
     @Test
+    @Tag("long")
     void shouldRunTheSimulationsOfTheReadme() throws Exception {
         String commands = Pattern.compile(SIMULATION)
                 .matcher(Files.readString(ROOT.resolve("README.md")))

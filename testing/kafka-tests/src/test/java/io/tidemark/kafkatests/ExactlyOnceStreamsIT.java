@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Kafka Streams with {@code exactly_once_v2} while its process, its coordinator and leaders are killed. */
 @Tag("slow")
+@Tag("long")
 class ExactlyOnceStreamsIT extends BrokerProcessesCase {
     private static final int ROUNDS = Boolean.getBoolean("tidemark.long") ? 12 : 2;
     private static final int WORDS = 7;

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Follows "Moving from Kafka" with an Apache Kafka broker, MirrorMaker 2 and three Tidemark brokers. */
 @Tag("slow")
+@Tag("long")
 class MovingFromKafkaIT {
     /** The build copies it here. */
     private static final Path MIRROR_MAKER_CLIENTS = Path.of("target/mirror-maker/kafka-clients.jar");

@@ -143,6 +143,7 @@ class EmbeddedEnsembleTest {
 
     // Every connection after the renewal needs the new key, because the trust store then lacks the old certificate.
     @Test
+    @Tag("long")
     void shouldOpenTheKeyStoreOncePerRenewal() throws IOException {
         TestIdentity old = TestIdentity.create(root, "old", "ip:127.0.0.1");
         TestIdentity renewed = TestIdentity.create(root, "renewed", "ip:127.0.0.1");

@@ -3,6 +3,7 @@ package io.tidemark.coordination.zk.embedded;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.coordination.zk.embedded.EnsembleModel.Mutant;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestSeed;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +27,7 @@ class EnsembleModelTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Sampled(every = 4)
     void shouldDetect(Mutant mutant) {
         AtomicLong seed = new AtomicLong(mutant.seed);
         AssertionError violation = assertThrows(AssertionError.class, () -> {

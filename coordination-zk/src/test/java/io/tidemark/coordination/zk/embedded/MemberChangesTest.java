@@ -81,6 +81,7 @@ class MemberChangesTest {
     }
 
     @Test
+    @Tag("long")
     void shouldGrowFromOneToFiveAndKeepASessionWithoutTheFirstMember() throws IOException {
         try (TestEnsemble ensemble = new TestEnsemble(root, 5, PLAIN)) {
             String first = uri(ensemble, 1);

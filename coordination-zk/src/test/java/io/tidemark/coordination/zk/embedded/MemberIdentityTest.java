@@ -67,6 +67,7 @@ class MemberIdentityTest {
     }
 
     @Test
+    @Tag("long")
     void shouldRejectTheDirectoryOfAnotherEnsembleOverTls() throws IOException {
         TestIdentity host = TestIdentity.create(root, "host", "ip:127.0.0.1");
         TlsConfig tls = TlsConfig.ofTrust(TlsStore.of(host.certificatePem())).withKey(TlsStore.of(host.bothPem()));

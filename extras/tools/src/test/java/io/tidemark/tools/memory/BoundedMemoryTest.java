@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.tools.MeasuredMain;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.ChildProcesses;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,8 @@ class BoundedMemoryTest {
 
     private final ChildProcesses children = new ChildProcesses();
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    /** The loads create and delete thousands of logs, which takes minutes on a disk. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS, factory = MemoryDisk.class)
     Path directory = Path.of("");
 
     @AfterEach

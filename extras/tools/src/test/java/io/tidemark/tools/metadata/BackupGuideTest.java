@@ -82,6 +82,7 @@ class BackupGuideTest {
     }
 
     @Test
+    @Tag("long")
     void shouldMoveALocalBrokerThroughStoresWithSeparateCredentials() throws IOException {
         String alice =
                 Files.writeString(root.resolve("a"), "user=a\npassword=first\n").toString();
@@ -107,6 +108,7 @@ class BackupGuideTest {
     }
 
     @Test
+    @Tag("long")
     void shouldBlockRegistrationsAndResumeWhenACopyIsInterrupted() {
         String json = IntStream.range(0, 1300)
                 .mapToObj(i -> "\"/brokers/incarnations/" + i + "\":1")

@@ -185,6 +185,7 @@ class LiveMoveTest {
     }
 
     @Test
+    @Tag("long")
     void shouldTurnAnEmbeddedLocalBrokerIntoACluster() {
         startCluster(1, "local:");
 
@@ -205,6 +206,7 @@ class LiveMoveTest {
     }
 
     @Test
+    @Tag("long")
     void shouldMoveTheLocalStoreOfABrokerProcess() {
         try (Launcher launcher = Launcher.of(root, Tidemark.class, "-Xmx128m", "-XX:TieredStopAtLevel=1")) {
             int port = Ports.findFree();

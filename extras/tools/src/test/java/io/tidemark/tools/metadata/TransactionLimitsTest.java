@@ -45,6 +45,7 @@ class TransactionLimitsTest {
     Path root;
 
     @Test
+    @Tag("long")
     void shouldFitTheDefaultLimits() throws Exception {
         try (var servers = new CoordinationServers(root)) {
             for (String uri : List.of(servers.etcd("/" + "p".repeat(250)), servers.zk("/" + "p".repeat(250)))) {

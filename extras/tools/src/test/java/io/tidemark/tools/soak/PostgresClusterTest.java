@@ -78,6 +78,7 @@ class PostgresClusterTest {
     }
 
     @Test
+    @Tag("long")
     void shouldContinueWithEitherOfTwoBrokers() {
         primary.start();
         startCluster(2, 1);
@@ -116,6 +117,7 @@ class PostgresClusterTest {
 
     /** With min ISR 1, the broker that missed the lost commits could lead alone, and reuse acknowledged offsets. */
     @Test
+    @Tag("long")
     void shouldStopUntilARebuildIfThePromotedStandbyLacksCommits() throws IOException {
         startWithStandby("async");
         startCluster(2, 1);

@@ -1,4 +1,4 @@
-package io.tidemark.log;
+package io.tidemark.watchdog;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -7,9 +7,11 @@ import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/** Creates directories on an in-memory file system, if available, for tests with many small files. */
-final class MemoryDisk implements TempDirFactory {
+/** Creates directories on an in-memory file system, if there is one with room, for tests with many small files. */
+public final class MemoryDisk implements TempDirFactory {
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
+    /** Containers often have only 64 MiB. */
+    private static final long FREE_BYTES_MIN = 2L << 30;
 
     @Override
     public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext test) throws IOException {
@@ -17,8 +19,8 @@ final class MemoryDisk implements TempDirFactory {
     }
 
     /** Creates a directory. */
-    static Path createDirectory() throws IOException {
-        return Files.isWritable(SHARED_MEMORY)
+    public static Path createDirectory() throws IOException {
+        return Files.isWritable(SHARED_MEMORY) && SHARED_MEMORY.toFile().getUsableSpace() >= FREE_BYTES_MIN
                 ? Files.createTempDirectory(SHARED_MEMORY, "tidemark-test-")
                 : Files.createTempDirectory("tidemark-test-");
     }
