@@ -8,8 +8,8 @@ import java.io.OutputStream;
 @FunctionalInterface
 public interface Snapshot extends AutoCloseable {
     /**
-     * Returns the view of a state that takes no bytes. If a machine has state, any other view that writes nothing is
-     * rejected, because that usually means a stream that was not flushed.
+     * Returns the view of a state that takes no bytes. Any other view that writes nothing may have forgotten to flush a
+     * stream, so the host stores its snapshot, but logs a warning and does not trim the log for it.
      */
     static Snapshot empty() {
         return SnapshotTask.EMPTY;

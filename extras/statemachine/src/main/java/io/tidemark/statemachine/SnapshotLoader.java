@@ -51,28 +51,44 @@ final class SnapshotLoader implements AutoCloseable {
             LOG.warn("state machine {} ignores its newest snapshot, which is corrupt", host.settings.name());
         }
         if (!usable.isEmpty()) {
-            replica.requireVersion(usable.get(0).version());
-            beforeRestore.run();
-            restoreAny(replica, usable, logStart);
+            restoreAny(replica, usable, logStart, beforeRestore);
         } else if (logStart != reader.startOf(host.settings.commands())) {
             throw new TidemarkException(ErrorCode.OFFSET_NOT_AVAILABLE, "the log was trimmed during the search", null);
         } else if (logStart > 0 || replica.isRestoreIncomplete()) {
-            if (awaitSnapshot(logStart)) {
-                throw new TidemarkException(ErrorCode.OFFSET_NOT_AVAILABLE, "a new snapshot has been written", null);
-            }
+            restoreAny(replica, List.of(lastResort(awaitSnapshot(scan, logStart), logStart)), logStart, beforeRestore);
+        }
+    }
+
+    /** Returns a doubtful snapshot, if neither the log nor another snapshot has the state. */
+    private StoredSnapshot lastResort(SnapshotScan scan, long logStart) {
+        if (!scan.from(logStart).isEmpty()) {
+            throw new TidemarkException(ErrorCode.OFFSET_NOT_AVAILABLE, "a new snapshot has been written", null);
+        }
+        final StoredSnapshot doubtful = logStart > 0 ? scan.doubtfulFrom(logStart) : null;
+        if (doubtful == null) {
             throw new IllegalStateException("no intact snapshot reaches the log: logStartOffset=" + logStart
                     + ", topic=" + host.settings.snapshots().topic() + "; keep the other hosts running until one has"
                     + " written a snapshot, and start this one again; if none runs, restore both topics from a backup");
         }
+        LOG.warn(
+                "state machine {} restores a snapshot without bytes, because no other reaches the log: offset={}; if"
+                        + " the state was not empty there, stop the hosts and restore both topics from a backup",
+                host.settings.name(),
+                doubtful.offset());
+        return doubtful;
     }
 
-    /** Requests a snapshot, and waits for it while the topics show that another host is running. */
-    private boolean awaitSnapshot(long logStart) {
+    /**
+     * Requests a snapshot, waits for it while the topics show that another host is running, and returns the last scan.
+     */
+    private SnapshotScan awaitSnapshot(SnapshotScan first, long logStart) {
+        final long requestOffsetMin = reader.endOf(host.settings.commands());
         // A running host takes over a request that stays unanswered.
         host.tryAppend(Records.snapshotRequest(host.id, host.newId()));
         host.obstacle = "waiting for another host to write a snapshot, because none that is intact reaches the log";
         LOG.warn("state machine {} is {}", host.settings.name(), host.obstacle);
         final long silenceNs = Math.min(SILENCE_MAX_NS, host.settings.timeout().toNanos());
+        SnapshotScan scan = first;
         long commandsEnd = -1;
         long snapshotsEnd = -1;
         for (long grownNs = System.nanoTime(); System.nanoTime() - grownNs < silenceNs; ) {
@@ -80,17 +96,20 @@ final class SnapshotLoader implements AutoCloseable {
             checkRunning.run();
             final long commands = reader.endOf(host.settings.commands());
             final long snapshots = reader.endOf(host.settings.snapshots());
-            if (snapshots != snapshotsEnd && !reader.scan(0).from(logStart).isEmpty()) {
-                return true;
+            scan = snapshots == snapshotsEnd ? scan : reader.scan(0);
+            if (!scan.from(logStart).isEmpty() || scan.doubtfulFrom(requestOffsetMin) != null) {
+                break;
             }
             grownNs = commands != commandsEnd || snapshots != snapshotsEnd ? System.nanoTime() : grownNs;
             commandsEnd = commands;
             snapshotsEnd = snapshots;
         }
-        return false;
+        return scan;
     }
 
-    private void restoreAny(Replica replica, List<StoredSnapshot> newestFirst, long logStart) {
+    private void restoreAny(Replica replica, List<StoredSnapshot> newestFirst, long logStart, Runnable beforeRestore) {
+        replica.requireVersion(newestFirst.get(0).version());
+        beforeRestore.run();
         Exception first = null;
         for (StoredSnapshot snapshot : newestFirst) {
             try {

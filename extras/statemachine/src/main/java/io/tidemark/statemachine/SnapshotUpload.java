@@ -148,7 +148,7 @@ final class SnapshotUpload {
             for (long from = task.previousChunk(); ; ) {
                 try {
                     final SnapshotScan scan = reader.scan(from);
-                    if (from == 0 || task.doneRecord(scan) != null) {
+                    if (from == 0 || !task.needsWholeTopic(scan)) {
                         return scan;
                     }
                     from = 0;

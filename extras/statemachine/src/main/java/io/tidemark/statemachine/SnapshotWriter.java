@@ -39,6 +39,7 @@ final class SnapshotWriter {
     private long requestOffset;
     private boolean isOwnRequest;
     private boolean hasStalled;
+    private long doubtfulSnapshots;
 
     /** The deadline is for the request to appear in the log. */
     private record Attempt(long id, long deadlineNs, CompletableFuture<Long> future) {}
@@ -295,8 +296,24 @@ final class SnapshotWriter {
                 upload.verify(task, spare);
             }
             upload.complete(task, topicId);
+            if (task.isDoubtful()) {
+                warnOfDoubt(task.offset());
+            }
         } catch (IOException e) {
             throw new CompletionException(e);
+        }
+    }
+
+    private synchronized void warnOfDoubt(long offset) {
+        if (Long.bitCount(++doubtfulSnapshots) == 1) {
+            LOG.warn(
+                    "state machine {} does not trim its log for a snapshot without bytes, because writeTo may have"
+                            + " forgotten to flush a stream: offset={}, count={}; flush the streams that writeTo wraps"
+                            + " around its argument, and return Snapshot.empty() from snapshot() while the state is"
+                            + " empty",
+                    host.settings.name(),
+                    offset,
+                    doubtfulSnapshots);
         }
     }
 

@@ -5,9 +5,7 @@ import static io.tidemark.statemachine.Cluster.startOffset;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
@@ -39,21 +37,6 @@ class UnreadableSnapshotsTest extends OneBroker {
         }
     }
 
-    private static class Stateless extends Counter {
-        @Override
-        public Long apply(long offset, long timeMs, Long command) {
-            return command;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void restore(InputStream in) {}
-    }
-
     private void assertRejected(Replicated<Long, Long> host, String advice) {
         final long logStart = startOffset(client, COMMANDS);
         final long failures = host.status().snapshots().failures();
@@ -62,67 +45,6 @@ class UnreadableSnapshotsTest extends OneBroker {
         assertTrue(message.contains(advice), message);
         assertEquals(failures + 1, host.status().snapshots().failures());
         assertEquals(logStart, startOffset(client, COMMANDS));
-    }
-
-    @Test
-    void shouldRejectAnEmptySnapshotWhetherOrNotItIsTheFirst() {
-        final Faulty faulty = new Faulty();
-        final var host = start(faulty);
-        for (int round = 1; round <= 2; round++) {
-            faulty.fault = view -> out -> view.writeTo(new BufferedOutputStream(out));
-            assertRejected(host, "Snapshot.empty()");
-            assertEquals(round, sumOfNewHost());
-            faulty.fault = UnaryOperator.identity();
-            host.snapshot().join();
-        }
-    }
-
-    @Test
-    void shouldAcceptAnEmptySnapshotThatIsDeclaredOrFollowsNoCommand() {
-        try (var idle = start(new Stateless())) {
-            idle.snapshot().join();
-        }
-        client.admin().deleteRecords(SNAPSHOTS, 0, -1);
-        try (var declaring = start(new Stateless() {
-            @Override
-            public Snapshot snapshot() {
-                return Snapshot.empty();
-            }
-        })) {
-            declaring.submit(1L).join();
-            declaring.snapshot().join();
-        }
-
-        // Its restore ignores the stream, so a stateless machine with a snapshot need not declare anything.
-        final var restored = start(new Stateless());
-        restored.submit(1L).join();
-        restored.snapshot().join();
-        assertTrue(startOffset(client, COMMANDS) > 0);
-    }
-
-    @Test
-    void shouldTrimTheLogOfANewStatelessMachine() {
-        final var host = start(new Stateless());
-        for (int round = 1; round <= 2; round++) {
-            host.submit(1L).join();
-            host.snapshot().join();
-        }
-        assertTrue(startOffset(client, COMMANDS) > 0);
-    }
-
-    @Test
-    void shouldRejectAViewWithoutStateOnceTheMachineHasShownSome() {
-        final Faulty first = new Faulty();
-        try (var host = start(first)) {
-            host.submit(1L).join();
-            host.snapshot().join();
-            first.fault = view -> out -> {};
-            assertRejected(host, "Snapshot.empty()");
-        }
-
-        final Faulty restored = new Faulty();
-        restored.fault = view -> out -> {};
-        assertRejected(start(restored), "Snapshot.empty()");
     }
 
     @Test
@@ -136,6 +58,7 @@ class UnreadableSnapshotsTest extends OneBroker {
 
         faulty.fault = view -> out -> out.write(1);
         assertRejected(host, "EOFException");
+        faulty.fault = view -> out -> {};
         assertRejected(host, "spare");
 
         assertEquals(3, restored.size());

@@ -92,7 +92,7 @@ final class MachineScenarios {
         snapshot(scenario, counter, Defect.EMPTY);
         snapshot(scenario, counter, Defect.EMPTY);
         counter.finish();
-        assertTrue(scenario.hasReached("empty snapshot rejected"));
+        assertTrue(scenario.hasReached("doubtful snapshot stored"));
     }
 
     void shouldRestoreThePreviousSnapshotIfTheNewestIsUnreadable(Scenario scenario) {

@@ -14,6 +14,7 @@ import io.tidemark.statemachine.core.SnapshotScan;
 import io.tidemark.statemachine.core.SnapshotTask;
 import io.tidemark.statemachine.core.StoredSnapshot;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -118,10 +119,8 @@ final class MachineSnapshots {
         try (task) {
             task.write(CHUNK_BYTES, unsent::add);
             task.writeManifest(unsent::add);
-        } catch (IOException rejected) {
-            workload.reached("empty snapshot rejected");
-            end(false);
-            return;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         if (defect == Defect.LOST_MANIFEST) {
             unsent.removeLast();
@@ -185,6 +184,9 @@ final class MachineSnapshots {
         if (done == null) {
             workload.reached("snapshot left incomplete");
             return;
+        }
+        if (task.isDoubtful()) {
+            workload.reached("doubtful snapshot stored");
         }
         host.append(COMMANDS, done, offset -> {
             if (offset >= 0 && trim != null) {

@@ -1,5 +1,6 @@
 package io.tidemark.statemachine.core;
 
+import io.tidemark.statemachine.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -50,16 +51,14 @@ final class ChunkInput extends InputStream {
         return (int) Math.min(Integer.MAX_VALUE, snapshot.size() - size + chunk.remaining());
     }
 
-    /** Returns how often the stream was used. */
-    long reads() {
-        return reads;
-    }
-
-    /** Reads what the application left unread, so that the checksum is verified. */
-    void finish() throws IOException {
+    /** Passes the remaining bytes to a machine, verifies the checksum, and returns whether the machine used them. */
+    boolean restoreInto(StateMachine<?, ?> machine) throws IOException {
+        final long readsBefore = reads;
+        machine.restore(this);
         while (fill()) {
             chunk.position(chunk.limit());
         }
+        return reads != readsBefore;
     }
 
     private boolean fill() throws IOException {

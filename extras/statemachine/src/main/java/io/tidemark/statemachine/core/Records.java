@@ -32,7 +32,9 @@ public final class Records {
         HOLD(3),
         DEPARTURE(1),
         UPGRADE(3, 2),
-        VERSIONED_MANIFEST(5, 2);
+        VERSIONED_MANIFEST(5, 2),
+        /** Hosts up to release 0.5 skip it, so they neither restore its snapshot nor trim the log for it. */
+        DOUBTFUL_MANIFEST(5);
 
         private static final Type[] BY_CODE = values();
 

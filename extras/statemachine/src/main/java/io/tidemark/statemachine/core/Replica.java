@@ -40,9 +40,6 @@ public final class Replica {
     /** Whether the machine ignored the stream of its last restore, which shows that its snapshots need no bytes. */
     private boolean isStateless;
 
-    /** Whether the machine has restored bytes, resumed from its own files, or returned a view that holds something. */
-    private boolean hasShownState;
-
     /** The restored snapshot, until its request has been found in the log. */
     private @Nullable StoredSnapshot restored;
 
@@ -168,10 +165,10 @@ public final class Replica {
             case CLAIM -> onClaim(offset, fields);
             case RENEWAL, RESIGNATION, DEPARTURE -> onLeaseChange(offset, type, fields);
             case SNAPSHOT_REQUEST -> onSnapshotRequest(offset, fields.getLong(), fields.getLong());
-            case SNAPSHOT_DONE -> onSnapshotDone(fields.getLong(), fields.getLong(), fields.getLong(), timestampMs);
+            case SNAPSHOT_DONE -> onSnapshotDone(fields, timestampMs);
             case HOLD -> onHold(offset, fields);
             case UPGRADE -> onUpgrade(fields.getLong(), fields.getLong(), fields.getLong());
-            case CHUNK, MANIFEST, VERSIONED_MANIFEST -> events.onSkipped(offset);
+            case CHUNK, MANIFEST, VERSIONED_MANIFEST, DOUBTFUL_MANIFEST -> events.onSkipped(offset);
         }
     }
 
@@ -203,11 +200,12 @@ public final class Replica {
         }
     }
 
-    private void onSnapshotDone(long offset, long firstChunk, long size, long timestampMs) {
+    private void onSnapshotDone(ByteBuffer fields, long timestampMs) {
+        final long offset = fields.getLong();
         if (offset == snapshots.incompleteRequest()) {
             agreement.onSnapshotDone(offset);
         }
-        snapshots.onDone(offset, firstChunk, size, timestampMs);
+        snapshots.onDone(offset, fields.getLong(), fields.getLong(), fields.hasRemaining(), timestampMs);
     }
 
     private void onUpgrade(long submitter, long sequence, long target) {
@@ -320,13 +318,9 @@ public final class Replica {
     private SnapshotTask capture(long id, long offset) {
         final byte[] state = state();
         final Snapshot view = Objects.requireNonNull(machine.snapshot(), "snapshot() returned null");
-        final SnapshotTask task = new SnapshotTask(id, offset, version, snapshots.lastComplete(), state, view);
-        hasShownState |= task.canHoldState();
         // The time is 0 until the first command.
-        if (isStateless || !hasShownState || timeMs == 0) {
-            task.allowEmpty();
-        }
-        return task;
+        final boolean isEmpty = isStateless || timeMs == 0;
+        return new SnapshotTask(id, offset, version, snapshots.lastComplete(), state, view, isEmpty);
     }
 
     /** Returns the outcome of a command of this host that a restored snapshot covers, or else null. */
@@ -388,7 +382,6 @@ public final class Replica {
     void readCheckpoint(DataInput in) throws IOException {
         nextOffset = in.readLong() - 1;
         resumed = in.readInt();
-        hasShownState = true;
         setVersion(in.readInt());
         readState(in, nextOffset);
         snapshots.readProgress(in);
@@ -412,11 +405,7 @@ public final class Replica {
         setVersion(snapshot.version());
         readState(new DataInputStream(chunks), snapshot.offset());
         agreement.onRestored(snapshot.offset());
-        hasShownState |= chunks.available() > 0;
-        final long reads = chunks.reads();
-        machine.restore(chunks);
-        isStateless = chunks.reads() == reads;
-        chunks.finish();
+        isStateless = !chunks.restoreInto(machine);
         restoring = false;
         nextOffset = snapshot.offset();
         restored = snapshot;

@@ -36,7 +36,10 @@ public final class SnapshotHistory {
     /** The most that the log takes on disk from the last complete snapshot to the last request. */
     private long uncoveredBytes;
 
-    /** The same between the last two complete snapshots. */
+    /** The same from the last complete snapshot that is not doubtful to the last complete one. */
+    private long doubtfulBytes;
+
+    /** The same between the last two complete snapshots that are not doubtful. */
     private long coveredBytes;
 
     SnapshotHistory() {}
@@ -56,14 +59,18 @@ public final class SnapshotHistory {
     }
 
     /** Counts only the last request, because the writer of a later one may trim the chunks of an earlier one. */
-    void onDone(long offset, long firstChunk, long size, long timestampMs) {
+    void onDone(long offset, long firstChunk, long size, boolean isDoubtful, long timestampMs) {
         if (offset == requested) {
             complete = new SnapshotTask.Trim(offset, firstChunk);
             completeBytes = size;
             completeTimeMs = timestampMs;
             requested = -1;
-            coveredBytes = uncoveredBytes;
+            doubtfulBytes += uncoveredBytes;
             uncoveredBytes = 0;
+            if (!isDoubtful) {
+                coveredBytes = doubtfulBytes;
+                doubtfulBytes = 0;
+            }
         }
     }
 
@@ -88,7 +95,7 @@ public final class SnapshotHistory {
 
     /** Returns an upper estimate of the log's size, without the part before a snapshot that this host restored. */
     public long logBytes() {
-        return coveredBytes + uncoveredBytes + recentBytes();
+        return coveredBytes + doubtfulBytes + uncoveredBytes + recentBytes();
     }
 
     private long recentBytes() {
@@ -126,13 +133,15 @@ public final class SnapshotHistory {
         onRequest(offset);
         completeTimeMs = -1;
         uncoveredBytes = 0;
+        doubtfulBytes = 0;
         coveredBytes = 0;
     }
 
     /** Writes what a host also needs to continue at an offset other than a request's. */
     void writeProgress(DataOutput out) throws IOException {
+        final long earlierBytes = coveredBytes + doubtfulBytes;
         for (long value :
-                new long[] {completeTimeMs, requested, commands, records, bytes, uncoveredBytes, coveredBytes}) {
+                new long[] {completeTimeMs, requested, commands, records, bytes, uncoveredBytes, earlierBytes}) {
             out.writeLong(value);
         }
     }

@@ -18,6 +18,10 @@ public final class SnapshotScan {
 
     private final Map<Long, Chunks> incomplete = new LinkedHashMap<>();
     private final NavigableMap<Long, StoredSnapshot> intact = new TreeMap<>();
+
+    /** Apart from the others, so that no number of them displaces one of those. */
+    private final NavigableMap<Long, StoredSnapshot> doubtful = new TreeMap<>();
+
     private long newestCorrupt = -1;
 
     private static final class Chunks {
@@ -41,7 +45,9 @@ public final class SnapshotScan {
         if (record != null && type == Records.Type.CHUNK) {
             onChunk(recordOffset, Records.fields(record));
         } else if (record != null && (type == Records.Type.MANIFEST || type == Records.Type.VERSIONED_MANIFEST)) {
-            onManifest(Records.fields(record), type == Records.Type.VERSIONED_MANIFEST);
+            onManifest(Records.fields(record), type == Records.Type.VERSIONED_MANIFEST, intact);
+        } else if (record != null && type == Records.Type.DOUBTFUL_MANIFEST) {
+            onManifest(Records.fields(record), true, doubtful);
         }
     }
 
@@ -64,7 +70,7 @@ public final class SnapshotScan {
         }
     }
 
-    private void onManifest(ByteBuffer fields, boolean hasVersion) {
+    private void onManifest(ByteBuffer fields, boolean hasVersion, NavigableMap<Long, StoredSnapshot> found) {
         final long id = fields.getLong();
         final long offset = fields.getLong();
         final long size = fields.getLong();
@@ -74,21 +80,34 @@ public final class SnapshotScan {
         if (chunks == null || chunks.size != size || seal(chunks.crc, offset, version) != checksum) {
             newestCorrupt = Math.max(newestCorrupt, offset);
         } else {
-            intact.put(offset, new StoredSnapshot(id, offset, chunks.first, size, checksum, (int) version));
-            if (intact.size() > INTACT_MAX) {
-                intact.pollFirstEntry();
+            found.put(offset, new StoredSnapshot(id, offset, chunks.first, size, checksum, (int) version));
+            if (found.size() > INTACT_MAX) {
+                found.pollFirstEntry();
             }
         }
     }
 
-    /** Returns the intact snapshots from which a log with this start offset continues, newest first. */
+    /**
+     * Returns the intact snapshots from which a log with this start offset continues, newest first, without the
+     * {@linkplain SnapshotTask#isDoubtful() doubtful} ones.
+     */
     public List<StoredSnapshot> from(long logStartOffset) {
         return List.copyOf(intact.tailMap(logStartOffset, true).descendingMap().values());
     }
 
+    /** Returns the newest doubtful snapshot that is intact and not below an offset, or null. */
+    public @Nullable StoredSnapshot doubtfulFrom(long offset) {
+        return doubtful.isEmpty() || doubtful.lastKey() < offset ? null : doubtful.get(doubtful.lastKey());
+    }
+
+    /** Returns an intact snapshot, which may be doubtful. */
     @Nullable
     StoredSnapshot at(long offset) {
-        return intact.get(offset);
+        return intact.getOrDefault(offset, doubtful.get(offset));
+    }
+
+    boolean isDoubtful(long offset) {
+        return doubtful.containsKey(offset);
     }
 
     /** Returns whether a snapshot that is newer than every intact one did not match its manifest. */

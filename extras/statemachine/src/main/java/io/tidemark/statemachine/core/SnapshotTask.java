@@ -4,9 +4,7 @@ import io.tidemark.statemachine.Snapshot;
 import io.tidemark.statemachine.StateMachine;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -15,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns one captured state into chunks and a manifest, and says what may be trimmed once they have been read back. */
 public final class SnapshotTask implements AutoCloseable {
-    /** The only view that may always write nothing. */
+    /** The view that declares an empty state. */
     public static final Snapshot EMPTY = out -> {};
 
     private static final int CHUNK_BYTES_MIN = 64;
@@ -41,27 +39,25 @@ public final class SnapshotTask implements AutoCloseable {
      */
     public record Trim(long commands, long snapshots) {}
 
+    /** {@code isEmpty} says that the machine is known to have no state. */
     @SuppressWarnings("ReferenceEquality")
-    SnapshotTask(long id, long offset, int version, Trim previous, byte[] replicaState, Snapshot view) {
+    SnapshotTask(
+            long id, long offset, int version, Trim previous, byte[] replicaState, Snapshot view, boolean isEmpty) {
         this.id = id;
         this.offset = offset;
         this.version = version;
         this.previous = previous;
         this.replicaState = replicaState;
         this.view = view;
-        this.mayBeEmpty = view == EMPTY;
+        this.mayBeEmpty = isEmpty || view == EMPTY;
     }
 
-    /** Returns false for a view without fields, such as the {@code out -> {}} of a stateless machine. */
-    boolean canHoldState() {
-        return view.getClass().getSuperclass() != Object.class
-                || Arrays.stream(view.getClass().getDeclaredFields())
-                        .anyMatch(field -> !Modifier.isStatic(field.getModifiers()));
-    }
-
-    /** Accepts an empty view, because the machine is known to have no state. */
-    void allowEmpty() {
-        mayBeEmpty = true;
+    /**
+     * Returns whether the application has written no byte, although nothing shows that its state is empty. It may have
+     * forgotten to flush a stream, so such a snapshot does not replace the log or an earlier snapshot.
+     */
+    public boolean isDoubtful() {
+        return size == replicaState.length && !mayBeEmpty;
     }
 
     /** Returns the offset of the snapshot's request in the commands topic. */
@@ -83,11 +79,6 @@ public final class SnapshotTask implements AutoCloseable {
         final ChunkOutput out = new ChunkOutput(chunkBytes, sink);
         out.write(replicaState);
         view.writeTo(out);
-        if (out.size + out.buffer.position() == replicaState.length && !mayBeEmpty) {
-            throw new IOException("the snapshot is empty although commands were applied, so it is not stored and"
-                    + " nothing is trimmed: offset=" + offset + "; flush the streams that writeTo wraps around its"
-                    + " argument, or return Snapshot.empty() from snapshot() if the state is empty");
-        }
         out.emit();
         size = out.size;
         checksum = SnapshotScan.seal(out.crc, offset, version);
@@ -113,19 +104,25 @@ public final class SnapshotTask implements AutoCloseable {
         if (version != 0) {
             spare.onLogicVersion(version);
         }
-        spare.restore(chunks);
-        chunks.finish();
+        // A machine that ignores the stream needs no bytes.
+        mayBeEmpty |= !chunks.restoreInto(spare);
     }
 
-    /** Passes on the record that follows the chunks. Once it is stored, hosts restore this snapshot. */
+    /** Passes on the record that follows the chunks. Once it is stored, hosts can restore this snapshot. */
     public void writeManifest(Predicate<byte[]> sink) throws IOException {
-        // An earlier release must not restore a state past an upgrade, which it would then ignore.
-        final byte[] manifest = version == 0
-                ? Records.of(Records.Type.MANIFEST, id, offset, size, checksum)
-                : Records.of(Records.Type.VERSIONED_MANIFEST, id, offset, size, checksum, version);
-        if (!sink.test(manifest)) {
+        if (!sink.test(manifest())) {
             throw tooLarge();
         }
+    }
+
+    private byte[] manifest() {
+        if (isDoubtful()) {
+            return Records.of(Records.Type.DOUBTFUL_MANIFEST, id, offset, size, checksum, version);
+        }
+        // An earlier release must not restore a state past an upgrade, which it would then ignore.
+        return version == 0
+                ? Records.of(Records.Type.MANIFEST, id, offset, size, checksum)
+                : Records.of(Records.Type.VERSIONED_MANIFEST, id, offset, size, checksum, version);
     }
 
     private static IOException tooLarge() {
@@ -135,20 +132,45 @@ public final class SnapshotTask implements AutoCloseable {
     /** Returns the record that announces this snapshot in the commands topic, or null if a scan did not find it. */
     public byte @Nullable [] doneRecord(SnapshotScan scan) {
         final StoredSnapshot own = scan.at(offset);
-        return own == null || own.id() != id
-                ? null
-                : Records.of(Records.Type.SNAPSHOT_DONE, offset, own.firstChunk(), own.size());
+        return own == null || own.id() != id ? null : doneRecord(own);
+    }
+
+    /** One further byte, which hosts up to release 0.5 ignore, says that the log is not trimmed. */
+    @SuppressWarnings("ByteBufferBackingArray") // The buffer is allocated whole.
+    private byte[] doneRecord(StoredSnapshot own) {
+        return Records.start(Records.Type.SNAPSHOT_DONE, isDoubtful() ? 1 : 0)
+                .putLong(offset)
+                .putLong(own.firstChunk())
+                .putLong(own.size())
+                .array();
+    }
+
+    /** Returns whether a scan from {@link #previousChunk} must be repeated from the start of the topic. */
+    public boolean needsWholeTopic(SnapshotScan scan) {
+        return doneRecord(scan) == null || (!isDoubtful() && scan.isDoubtful(previous.commands()));
     }
 
     /**
-     * Returns the start of the previous snapshot, which remains in case this one cannot be restored. Returns null
-     * unless the scan found it intact. Trim only after the {@link #doneRecord} is stored.
+     * Returns the start of the previous snapshot that is not doubtful, which remains in case this one cannot be
+     * restored. Returns null if the scan did not find it intact, or if this snapshot is doubtful. Trim only after the
+     * {@link #doneRecord} is stored.
      */
     public @Nullable Trim trim(SnapshotScan scan) {
         final StoredSnapshot stored = scan.at(previous.commands());
-        return stored != null && stored.firstChunk() == previous.snapshots() && previous.commands() > 0
-                ? previous
-                : null;
+        final boolean isIntact =
+                stored != null && stored.firstChunk() == previous.snapshots() && previous.commands() > 0;
+        if (!isIntact || isDoubtful()) {
+            return null;
+        }
+        if (!scan.isDoubtful(previous.commands())) {
+            return previous;
+        }
+        // The chunks of a late writer can follow those of newer snapshots, which a trim up to them would delete.
+        return scan.from(0).stream()
+                .filter(kept -> kept.offset() < previous.commands() && kept.firstChunk() < previous.snapshots())
+                .findFirst()
+                .map(kept -> new Trim(kept.offset(), kept.firstChunk()))
+                .orElse(null);
     }
 
     @Override

@@ -35,6 +35,7 @@ class ReplicaTest {
         final Replica replica = new Replica(this, HOST, new Limits(2, 3, 130), this);
         final List<Long> skipped = new ArrayList<>();
         byte count;
+        boolean forgetsToFlush;
         long timeMs;
         Outcome outcome;
         Lease lease;
@@ -54,7 +55,7 @@ class ReplicaTest {
         @Override
         public Snapshot snapshot() {
             final byte fixed = count;
-            return out -> out.write(fixed);
+            return forgetsToFlush ? out -> {} : out -> out.write(fixed);
         }
 
         @Override
@@ -199,6 +200,67 @@ class ReplicaTest {
         lastChunk[lastChunk.length - 1]++;
         assertThrows(IOException.class, () -> other.replica.restore(stored, records.iterator()::next));
         assertTrue(other.replica.isRestoreIncomplete());
+    }
+
+    /** Adds a snapshot to a topic's records, announces it, and returns what it allows to trim. */
+    private SnapshotTask.Trim complete(List<byte[]> records) throws IOException {
+        final int start = records.size();
+        records.addAll(snapshot(host.replica.nextOffset()));
+        final SnapshotScan own = new SnapshotScan();
+        for (int offset = start; offset < records.size(); offset++) {
+            own.accept(offset, records.get(offset));
+        }
+        host.append(host.task.doneRecord(own));
+        return host.task.isDoubtful() ? host.task.trim(own) : host.task.trim(scan(records));
+    }
+
+    @Test
+    void shouldKeepASnapshotAndCountItsLogHoweverManyDoubtfulOnesFollow() throws IOException {
+        final List<byte[]> records = new ArrayList<>();
+        host.append(command(HOST, 0, 0));
+        complete(records);
+        host.forgetsToFlush = true;
+        for (int i = 0; i < 1025; i++) {
+            final long logBytes = host.replica.snapshots().logBytes();
+            assertNull(complete(records));
+            assertEquals(-1, host.replica.snapshots().incompleteRequest());
+            assertTrue(host.replica.snapshots().logBytes() > logBytes);
+        }
+        assertNull(host.task.trim(scan(records)));
+        assertEquals(
+                List.of(1L),
+                scan(records).from(0).stream().map(StoredSnapshot::offset).toList());
+
+        host.forgetsToFlush = false;
+        assertEquals(new SnapshotTask.Trim(1, 0), complete(records));
+    }
+
+    /** They skip a type above 12 in the snapshots topic, and ignore further bytes of a known record. */
+    @Test
+    void shouldHideADoubtfulSnapshotFromEarlierReleases() throws IOException {
+        host.forgetsToFlush = true;
+        snapshot(1);
+        assertFalse(host.task.isDoubtful(), "no command has been applied");
+        host.append(command(HOST, 0, 0));
+
+        final List<byte[]> records = snapshot(2);
+
+        assertEquals("544d534d010d", HexFormat.of().formatHex(records.get(records.size() - 1), 0, 6));
+        assertEquals("544d534d0106", HexFormat.of().formatHex(host.task.doneRecord(scan(records)), 0, 6));
+    }
+
+    @Test
+    void shouldNotTrimToALateSnapshotBeforeADoubtfulOne() throws IOException {
+        host.append(command(HOST, 0, 0));
+        final List<byte[]> late = snapshot(100);
+        final List<byte[]> records = new ArrayList<>();
+        host.forgetsToFlush = true;
+        complete(records);
+        host.forgetsToFlush = false;
+        records.addAll(snapshot(101));
+        records.addAll(late);
+
+        assertNull(host.task.trim(scan(records)));
     }
 
     @Test
