@@ -7,16 +7,15 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** The clients of one store: the application's, or a {@link SharedClient} for each timeout in use. Thread-safe. */
 final class Clients implements AutoCloseable {
-    private static final AwsRequestOverrideConfiguration NO_RETRIES = AwsRequestOverrideConfiguration.builder()
+    private static final AwsRequestOverrideConfiguration RETRIES = AwsRequestOverrideConfiguration.builder()
             .addPlugin(settings ->
-                    settings.overrideConfiguration(overrides -> overrides.retryStrategy(AwsRetryStrategy.doNotRetry())))
+                    settings.overrideConfiguration(overrides -> overrides.retryStrategy(Retries.afterClockSkew())))
             .build();
 
     private final @Nullable S3Client given;
@@ -49,7 +48,7 @@ final class Clients implements AutoCloseable {
     /** Returns what each request must carry. */
     @Nullable
     AwsRequestOverrideConfiguration overrides() {
-        return given == null ? null : NO_RETRIES;
+        return given == null ? null : RETRIES;
     }
 
     /** Builds the client now, so that this does not count against the timeout of the first request. */

@@ -20,9 +20,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
-import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
-import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.exception.SdkServiceException;
 
@@ -42,12 +40,8 @@ final class Failures {
     private static final Set<String> FULL =
             Set.of("XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "QuotaExceeded");
 
-    private static final Set<String> THROTTLED = Set.of(
-            "SlowDown", "SlowDownRead", "SlowDownWrite", "TooManyRequests", "Throttling", "RequestLimitExceeded");
-
-    /** The codes that report a fault of the network or of a server with the status 400. */
-    private static final Set<String> TRANSIENT =
-            Set.of("RequestTimeout", "IncompleteBody", "BadDigest", "IDPCommunicationError");
+    /** Report a request that was damaged on its way, or an identity provider that is down. The SDK repeats none. */
+    private static final Set<String> ALSO_TRANSIENT = Set.of("IncompleteBody", "BadDigest", "IDPCommunicationError");
 
     private Failures() {}
 
@@ -101,9 +95,8 @@ final class Failures {
         if (network != null) {
             return ofConnection(where, network);
         }
-        final boolean mayPass = failure instanceof RetryableException
-                || failure instanceof ApiCallAttemptTimeoutException
-                || failure instanceof ApiCallTimeoutException;
+        // The SDK gives up at the timeout of a whole call, but here that call is one attempt.
+        final boolean mayPass = Retries.sdkWouldRepeat(failure) || failure instanceof ApiCallTimeoutException;
         return new ObjectStoreException(
                 mayPass ? Kind.TRANSIENT : Kind.PERMANENT,
                 "the S3 request failed" + where + "; " + reasonOf(failure),
@@ -146,12 +139,17 @@ final class Failures {
 
     private static Kind kindOf(SdkServiceException response) {
         final int status = response.statusCode();
-        if (status == 429 || THROTTLED.contains(codeOf(response))) {
+        if (response.isThrottlingException()) {
             return Kind.THROTTLED;
         }
+        if (response.isClockSkewException()) {
+            // The client has already signed it again with the server's time.
+            return Kind.PERMANENT;
+        }
+        // The SDK does not know the statuses of proxies, such as Cloudflare's 499 and 520, or repeat a conflict.
         final boolean isServerFault = status >= 500 && status != 501 && status != 505;
-        // Cloudflare and MinIO report a connection that broke with 499.
-        return isServerFault || status == 408 || status == 409 || status == 499 || TRANSIENT.contains(codeOf(response))
+        final boolean mayPass = isServerFault || status == 408 || status == 409 || status == 499;
+        return Retries.sdkWouldRepeat(response) || mayPass || ALSO_TRANSIENT.contains(codeOf(response))
                 ? Kind.TRANSIENT
                 : Kind.PERMANENT;
     }
@@ -224,12 +222,15 @@ final class Failures {
     }
 
     private static String adviceFor(AwsServiceException response) {
+        if (response.isClockSkewException()) {
+            return "; the server also rejects the time of its own replies: correct the clocks of this machine, of the"
+                    + " server and of any proxy";
+        }
         return switch (codeOf(response)) {
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "InvalidTokenId" ->
                 "; check the credentials";
             case "ExpiredToken", "TokenRefreshRequired" ->
                 "; the credentials have expired: renew them, or use a role with credentials=default";
-            case "RequestTimeTooSkewed" -> "; this machine's clock differs from the server's: correct it";
             case "AuthorizationHeaderMalformed",
                     "PermanentRedirect",
                     "IllegalLocationConstraintException",

@@ -9,7 +9,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -89,7 +88,7 @@ final class OwnClient implements AutoCloseable {
                     .forcePathStyle(settings.usesPathStyle)
                     // The mode "auto", which the environment can ask for, reads the instance metadata.
                     .defaultsMode(DefaultsMode.STANDARD)
-                    .overrideConfiguration(overrides -> overrides.retryStrategy(AwsRetryStrategy.doNotRetry()))
+                    .overrideConfiguration(overrides -> overrides.retryStrategy(Retries.afterClockSkew()))
                     .credentialsProvider(credentials)
                     // Many compatible servers reject the checksums that the SDK adds by default.
                     .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)

@@ -67,8 +67,8 @@ public final class S3ObjectStore implements RetryingObjectStore.Adjustable {
 
     /**
      * Returns a store that uses the application's client, and never closes it. The client's settings decide on
-     * credentials, checksums, timeouts and whether an interrupt ends a call. The store turns off the client's retries
-     * for its own requests.
+     * credentials, checksums, timeouts and whether an interrupt ends a call. The store replaces the client's retry
+     * strategy for its own requests.
      *
      * @param location names the bucket and the prefix. Its parameters only become part of {@link #location()}, for
      *     programs that open the store without this client. The endpoint and the region default to the client's.

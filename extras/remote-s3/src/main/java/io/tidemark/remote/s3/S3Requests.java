@@ -28,7 +28,7 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/** The requests of an {@link S3ObjectStore}, each of which is sent once. Thread-safe. */
+/** The requests of an {@link S3ObjectStore}, each sent once unless the clock is wrong. Thread-safe. */
 final class S3Requests implements ObjectStore {
     private static final String NAME = "[a-z0-9][a-z0-9.-]*";
     private static final Pattern KEY = Pattern.compile("(" + NAME + "/)*" + NAME);
@@ -174,11 +174,24 @@ final class S3Requests implements ObjectStore {
                 return null;
             }
             final IOException failure = Failures.of("replace", location, key, e);
-            // A reply to HEAD has no error code, so the write itself explains such a failure better.
+            // A reply to HEAD has no error code, so the failure may only seem permanent.
             if (failure instanceof ObjectStoreException known && known.kind() == Kind.PERMANENT) {
-                return "";
+                return versionByGet(key);
             }
             throw failure;
+        }
+    }
+
+    private @Nullable String versionByGet(String key) throws IOException {
+        try {
+            final ResponseInputStream<GetObjectResponse> body = getObject(resolve(key, KEY), null);
+            body.abort();
+            return Objects.requireNonNullElse(body.response().eTag(), "");
+        } catch (final RuntimeException e) {
+            if (isAbsent(e)) {
+                return null;
+            }
+            throw Failures.of("replace", location, key, e);
         }
     }
 

@@ -198,6 +198,22 @@ class S3ClientsTest {
         assertEquals(List.of("PUT \"0\"", "HEAD null"), conditions());
     }
 
+    /** MinIO would accept the write, although the object of its condition is gone. */
+    @Test
+    void shouldNotWriteUncheckedAfterAHeadRequestHasFailedWithoutACode() throws IOException {
+        server.handle(exchange -> {
+            switch (exchange.getRequestMethod()) {
+                case "PUT" -> reply(exchange, 200, "", "ETag", "\"1\"", "Server", "MinIO");
+                case "HEAD" -> reply(exchange, 400, "");
+                default -> reply(exchange, 404, error("NoSuchKey", ""));
+            }
+        });
+
+        assertNull(once.replace("key", once.replace("key", null, ONE), ONE));
+
+        assertEquals(List.of("PUT null", "HEAD null", "GET null"), conditions());
+    }
+
     @Test
     void shouldRepeatAWriteAfterAConflictOnlyIfItsConditionStillHolds() throws IOException {
         server.handle(exchange -> {

@@ -113,7 +113,10 @@ class S3RepliesTest {
     @ParameterizedTest
     @CsvSource({"412, PreconditionFailed", "404, NoSuchKey", "404, ''"})
     void shouldReturnNullForAFailedCondition(int status, String code) throws IOException {
-        server.failWith(status, code);
+        server.handle(exchange -> reply(
+                exchange,
+                exchange.getRequestMethod().equals("PUT") ? status : 404,
+                code.isEmpty() ? "" : error(code, "")));
 
         assertNull(store.replace("key", "\"1\"", ONE));
     }
@@ -126,11 +129,18 @@ class S3RepliesTest {
         "403, InvalidObjectState, PERMANENT, Glacier",
         "400, EntityTooLarge, PERMANENT, limits the size of a request",
         "413, '', PERMANENT, limits the size of a request",
-        "403, RequestTimeTooSkewed, PERMANENT, clock",
         "400, ExpiredToken, PERMANENT, the credentials have expired",
         "400, AuthorizationHeaderMalformed, PERMANENT, check the region",
         "400, RequestTimeout, TRANSIENT, code=RequestTimeout",
+        "400, RequestTimeoutException, TRANSIENT, code=RequestTimeoutException",
+        "400, PriorRequestNotComplete, TRANSIENT, code=PriorRequestNotComplete",
+        "400, InternalError, TRANSIENT, code=InternalError",
+        "400, IncompleteBody, TRANSIENT, code=IncompleteBody",
         "502, '', TRANSIENT, status=502",
+        "520, '', TRANSIENT, status=520",
+        "400, ThrottlingException, THROTTLED, limits the rate",
+        "403, RequestThrottled, THROTTLED, limits the rate",
+        "509, BandwidthLimitExceeded, THROTTLED, limits the rate",
         "429, '', THROTTLED, limits the rate",
         "503, SlowDown, THROTTLED, 'status=503, code=SlowDown'"
     })

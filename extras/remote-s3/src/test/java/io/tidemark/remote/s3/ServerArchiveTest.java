@@ -55,6 +55,30 @@ class ServerArchiveTest {
     }
 
     @Test
+    void shouldArchiveAndRestoreWhileTheClockIsWrongAndSteps() throws Exception {
+        try (OtherClock clock = new OtherClock(MinIo.shared().port())) {
+            final String location = "s3://" + S3Server.BUCKET + "/skewed?endpoint=" + clock.endpoint();
+            clock.minutesAhead = 10;
+            try (Log log = Log.openShared(
+                    directory.resolve("log"),
+                    LogConfig.builder().remote(location).build())) {
+                for (int offset = 0; offset < 2; offset++) {
+                    clock.minutesAhead = offset == 0 ? -10 : 10;
+                    log.append(value(offset));
+                    assertEquals(offset + 1, log.upload(WAIT));
+                }
+            }
+            clock.minutesAhead = -10;
+            Log.restore(location, directory.resolve("restored"));
+            try (Log restored = Log.openShared(
+                    directory.resolve("restored"), LogConfig.builder().build())) {
+                assertEquals(2, restored.append(value(2)));
+            }
+            assertTrue(clock.rejected.get() >= 4, () -> "rejected=" + clock.rejected);
+        }
+    }
+
+    @Test
     void shouldArchiveInABucketWithObjectLock() throws Exception {
         uploadRestoreAndFence(MinIo.shared().newLockedBucket("locked"));
     }
