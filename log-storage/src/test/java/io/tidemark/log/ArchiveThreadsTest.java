@@ -31,7 +31,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Many logs with archives, which share the threads of a runtime. */
@@ -100,7 +99,7 @@ class ArchiveThreadsTest {
 
     // No request has failed yet, so the first close waits for ten seconds. The others must not.
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    @Tag("long")
     void shouldCloseOneLogAfterAnotherWhenTheirStoreBeginsToHang() throws Exception {
         final List<Log> stuck = new ArrayList<>();
         try (Warnings warnings = new Warnings();

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -41,8 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Corrupt segments on real brokers. {@code -Dtidemark.long=true} tries every kind in every situation. */
 final class CorruptReplicaTest {
-    private static final String PROPERTY = "tidemark.long";
-    private static final boolean ALL = Boolean.getBoolean(PROPERTY);
+    private static final boolean ALL = Boolean.getBoolean("tidemark.long");
     private static final int PER_SEGMENT = 4;
     private static final int RECORDS = 3 * PER_SEGMENT + 2;
     private static final int VALUE_BYTES = 250_000;
@@ -99,7 +97,7 @@ final class CorruptReplicaTest {
 
     @ParameterizedTest
     @EnumSource
-    @EnabledIfSystemProperty(named = PROPERTY, matches = "true")
+    @Tag("long")
     void shouldRepairAFollowerThatTheScrubberFindsCorrupt(Change change) throws IOException {
         fill(2, OFTEN);
         corrupt(2, BAD, change);
@@ -111,7 +109,7 @@ final class CorruptReplicaTest {
 
     @ParameterizedTest
     @EnumSource
-    @EnabledIfSystemProperty(named = PROPERTY, matches = "true")
+    @Tag("long")
     void shouldRepairALeaderThatAConsumerReadsFrom(Change change) throws IOException {
         fill(2, change.mask == 0 || change == Change.EPOCH ? OFTEN : NEVER);
         corrupt(1, BAD, change);
@@ -124,7 +122,7 @@ final class CorruptReplicaTest {
 
     @ParameterizedTest
     @EnumSource
-    @EnabledIfSystemProperty(named = PROPERTY, matches = "true")
+    @Tag("long")
     void shouldRepairALeaderThatAFollowerFetchesFrom(Change change) throws IOException {
         fill(3, change == Change.REMOVED ? OFTEN : NEVER);
         cluster.close(3);
@@ -138,7 +136,7 @@ final class CorruptReplicaTest {
 
     @ParameterizedTest
     @EnumSource
-    @EnabledIfSystemProperty(named = PROPERTY, matches = "true")
+    @Tag("long")
     void shouldRepairALogThatWasCorruptedWhileItsBrokerWasDown(Change change) throws IOException {
         fill(2, NEVER);
         cluster.close(2);
@@ -199,7 +197,7 @@ final class CorruptReplicaTest {
 
     // Follows the steps of the operations guide.
     @Test
-    @EnabledIfSystemProperty(named = PROPERTY, matches = "true")
+    @Tag("long")
     void shouldKeepEveryRecordWhenReplicasAreCorruptAtDifferentOffsets() throws IOException {
         int later = BAD + PER_SEGMENT;
         fill(2, NEVER);
@@ -226,7 +224,7 @@ final class CorruptReplicaTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = PROPERTY, matches = "true")
+    @Tag("long")
     void shouldKeepACorruptLeaderWhoseFollowerIsDownButStillInSync() throws IOException {
         fill(2, OFTEN);
         cluster.abort(2);

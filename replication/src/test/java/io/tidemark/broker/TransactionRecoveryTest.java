@@ -21,7 +21,6 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -113,7 +112,7 @@ class TransactionRecoveryTest extends TransactionCase {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    @Tag("long")
     void shouldAbortATransactionThatItsCoordinatorHasLost() {
         editLog(log -> append(log, TransactionTable.PRODUCER_ID_MIN, "hanging"));
         try (Producer producer = producer("p")) {

@@ -53,7 +53,6 @@ import org.agrona.concurrent.AgentRunner;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real threads: an idle lane waits without using the processor, and never sleeps through an event. */
@@ -294,7 +293,7 @@ class LaneWakeUpTest {
 
     // A lane that leads a partition, hence has timers, and has nothing to do: hardly any processor time in 1.5 s.
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    @Tag("long")
     void shouldUseNoProcessorWhileIdle() throws InterruptedException {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         LaneAgent lane = lane(new FakeConductor());

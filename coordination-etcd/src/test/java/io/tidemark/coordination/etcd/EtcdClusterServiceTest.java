@@ -6,12 +6,12 @@ import io.tidemark.coordination.ServiceSuite;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The service contract on a shared three-member cluster. */
-@EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdClusterServiceTest extends ServiceSuite {
     private EtcdCluster ensemble;

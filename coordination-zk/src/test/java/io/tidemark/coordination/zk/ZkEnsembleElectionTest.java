@@ -6,13 +6,13 @@ import io.tidemark.coordination.EnsembleClients;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The election contract on a shared three-server ensemble. */
-@EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ResourceLock("ensemble of processes")
 class ZkEnsembleElectionTest extends ElectionSuite {

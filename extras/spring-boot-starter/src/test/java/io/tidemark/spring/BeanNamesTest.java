@@ -21,8 +21,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Qualifier;
-import org.springframework.beans.factory.support.BeanDefinitionRegistry;
-import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -34,7 +32,7 @@ import org.springframework.stereotype.Component;
 
 /** An application may use any bean name that release 0.4 left free, and may refer to the beans of release 0.5. */
 final class BeanNamesTest {
-    private static final Map<String, Class<?>> ALIASES = Map.of(
+    private static final Map<String, Class<?>> RELEASED = Map.of(
             "tidemarkAvailability", BrokerAvailability.class,
             "tidemarkDataSourceClient", DataSourceClient.class,
             "tidemarkListeners", ListenerContainer.class,
@@ -126,11 +124,9 @@ final class BeanNamesTest {
     void shouldWorkBesideTheApplicationsBeansOfTheSameNames() {
         runner().withUserConfiguration(Orders.class)
                 .withConfiguration(AutoConfigurations.of(Later.class))
-                .withInitializer(context ->
-                        context.addBeanFactoryPostProcessor(beans -> ((BeanDefinitionRegistry) beans)
-                                .registerBeanDefinition("tidemarkDataSourceClient", new RootBeanDefinition(Own.class))))
+                .withBean("tidemarkDataSourceClient", Own.class, Own::new)
                 .run(context -> {
-                    ALIASES.forEach((name, type) -> {
+                    RELEASED.forEach((name, type) -> {
                         assertFalse(type.isInstance(context.getBean(name)), name);
                         assertInstanceOf(type, context.getBean(BeanNames.PREFIX + name));
                     });
@@ -147,7 +143,7 @@ final class BeanNamesTest {
     @Test
     void shouldAnswerToThePlainNamesThatAreFree() {
         runner().withUserConfiguration(Dependent.class).run(context -> {
-            ALIASES.forEach((name, type) -> assertSame(context.getBean(type), context.getBean(name)));
+            RELEASED.forEach((name, type) -> assertEquals(List.of(name), List.of(context.getBeanNamesForType(type))));
             TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
             assertSame(template, context.getBean(Dependent.class).template());
 

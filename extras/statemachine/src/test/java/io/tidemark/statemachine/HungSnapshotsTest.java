@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A snapshot that hangs passes to another host, and one that makes progress does not. */
 @Tag("slow")
@@ -50,7 +49,7 @@ class HungSnapshotsTest extends OneBroker {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    @Tag("long")
     void shouldLetAnotherHostWriteWhenTheLeadersCaptureHangs() {
         final var hung = start(
                 new Counter() {
@@ -71,7 +70,7 @@ class HungSnapshotsTest extends OneBroker {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    @Tag("long")
     void shouldKeepASnapshotThatWritesLessThanAChunkWithinTheTimeout() {
         final var slow = start(
                 new Counter() {

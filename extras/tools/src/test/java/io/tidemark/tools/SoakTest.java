@@ -7,7 +7,6 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** One round of the soak on real processes. */
 @Timeout(600)
@@ -29,7 +28,7 @@ class SoakTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    @Tag("long")
     void shouldPassOnAnEmbeddedEnsembleWhoseMembersLoseTheirData() {
         CommandRun run = CommandRun.of(
                 "soak", "--coordination=embedded", "--minutes=2", "--faults=restore,empty-member,replace-member,kill");

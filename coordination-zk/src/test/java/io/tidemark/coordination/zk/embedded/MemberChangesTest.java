@@ -33,7 +33,6 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -249,7 +248,7 @@ class MemberChangesTest {
     // Each replacement is abandoned at a random moment, at which random members restart, and is then repeated.
     @Test
     @Timeout(1800)
-    @EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+    @Tag("long")
     void shouldKeepEveryWriteThroughInterruptedReplacements() throws Exception {
         int rounds = Integer.getInteger("tidemark.zk.replacements", 20);
         long seed = TestSeed.get();

@@ -24,7 +24,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ResourceLock(TestEnsemble.ONE_AT_A_TIME)
 @Tag("slow")
 class MemberHostTest {
-    private static final String MOUNTS = "tidemark.long";
     private static final CoordinationSecurity PLAIN = CoordinationSecurity.none();
 
     @TempDir
@@ -132,7 +130,7 @@ class MemberHostTest {
     // enough for a new log and a snapshot, and the later ones for a purge.
     @ParameterizedTest
     @ValueSource(strings = {"mkfs.ext4 -q", "mkfs.ext4 -q -O ^has_journal"})
-    @EnabledIfSystemProperty(named = MOUNTS, matches = "true")
+    @Tag("long")
     void shouldKeepEveryWriteThroughPowerFailures(String format) throws IOException, InterruptedException {
         mountOrSkip("mkdir disk && truncate -s 4G image && " + format + " image && mount -o loop image disk");
         String ports = Stream.generate(() -> "" + TestEnsemble.threeFreePorts())
@@ -155,7 +153,7 @@ class MemberHostTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = MOUNTS, matches = "true")
+    @Tag("long")
     void shouldResumeAfterAFullDisk() throws IOException, InterruptedException {
         mountOrSkip("mkdir host-3 && mount -t tmpfs -o size=16m tmpfs host-3");
         try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {

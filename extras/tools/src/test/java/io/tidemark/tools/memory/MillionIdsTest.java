@@ -40,13 +40,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker process with 128 MiB and default settings keeps a million transactional ids. Prints its figures. */
 @Tag("slow")
-@EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+@Tag("long")
 class MillionIdsTest {
     private static final int IDS = 1_000_000;
     private static final int CONNECTIONS = 200;

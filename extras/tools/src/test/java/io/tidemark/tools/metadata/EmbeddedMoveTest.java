@@ -39,7 +39,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,8 +48,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ResourceLock("embedded ensemble")
 @Tag("slow")
 class EmbeddedMoveTest {
-    private static final String LONG = "tidemark.long";
-
     private final Map<Integer, Broker> brokers = new ConcurrentSkipListMap<>();
     private final List<Integer> firstPorts = ports();
     private final List<Integer> secondPorts = ports();
@@ -104,7 +101,7 @@ class EmbeddedMoveTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = LONG, matches = "true")
+    @Tag("long")
     void shouldStopTheMembersOfAnAbortedMoveAndOfTheSource() {
         startCluster(first, 3);
         start(first.replace("+embedded", ""), 4);
@@ -130,7 +127,7 @@ class EmbeddedMoveTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"copying: reserved", "joining:", "frozen:", "committed:", "opened:"})
-    @EnabledIfSystemProperty(named = LONG, matches = "true")
+    @Tag("long")
     void shouldRestartAllBrokersAtAnyStepWithTheOldUri(String step) {
         startCluster(first, 3);
         assertThrows(UnsupportedOperationException.class, () -> crashAt(step, first, second));
@@ -150,7 +147,7 @@ class EmbeddedMoveTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = LONG, matches = "true")
+    @Tag("long")
     void shouldStartAMemberOfTheTargetWhenItsPortIsFree() throws IOException {
         startCluster(first, 3);
         assertThrows(UnsupportedOperationException.class, () -> crashAt("committed:", first, second));
@@ -167,7 +164,7 @@ class EmbeddedMoveTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = LONG, matches = "true")
+    @Tag("long")
     void shouldKeepTheSourceForABrokerThatMissedTheMove() {
         startCluster(first, 3);
         String withoutThird = second + "?ids=1,2,4";
@@ -186,7 +183,7 @@ class EmbeddedMoveTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = LONG, matches = "true")
+    @Tag("long")
     void shouldKeepAnEnsembleThatHoldsTheTargetUnderAnotherPath() {
         startCluster(first, 3);
         String otherPath = first.replace("/tidemark", "/other");
@@ -202,7 +199,7 @@ class EmbeddedMoveTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = LONG, matches = "true")
+    @Tag("long")
     void shouldSayWhyTheEnsembleCannotStart() throws IOException {
         startCluster("local:", 1);
 
@@ -220,7 +217,7 @@ class EmbeddedMoveTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = LONG, matches = "true")
+    @Tag("long")
     void shouldCreateNoSecondClusterIfOnlyTheUriIsChanged() {
         startCluster("local:", 1);
         brokers.remove(1).close();
