@@ -11,8 +11,8 @@ function attribute(name, text) {
 }
 
 function finish() {
-  # Like the tests with the tag long, the cases that @Sampled leaves out are not counted.
-  if (outcome != "" && message != "only ./verify --long runs this case") print module, outcome, class, method, seconds, substr(message, 1, 300), file
+  # Like the tests with the tag long, the cases that only --long enables are not counted.
+  if (outcome != "" && !(outcome == "skipped" && message ~ /tidemark\.long/)) print module, outcome, class, method, seconds, substr(message, 1, 300), file
   outcome = ""
 }
 

@@ -31,10 +31,10 @@ public @interface Sampled {
             }
             Sampled sampled = context.getRequiredTestMethod().getAnnotation(Sampled.class);
             int distance = Integer.parseInt(last.getValue().substring(1)) - sampled.first();
-            // The summary of ./verify recognizes this reason.
+            // The summary of ./verify leaves out cases whose reason names this property.
             return distance >= 0 && distance % sampled.every() == 0
                     ? ConditionEvaluationResult.enabled("")
-                    : ConditionEvaluationResult.disabled("only ./verify --long runs this case");
+                    : ConditionEvaluationResult.disabled("needs -Dtidemark.long=true");
         }
     }
 }
