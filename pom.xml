@@ -965,12 +965,12 @@
                   <useModulePath>false</useModulePath>
                   <proc>none</proc>
                   <compileSourceRoots>
-                    <root>${project.build.sourceDirectory}</root>
+                    <!-- Below module-info.java, which would make the compiler ignore the class path. -->
+                    <root>${project.build.sourceDirectory}/io</root>
                     <root>${project.build.testSourceDirectory}</root>
                     <root>${test.watchdog}/java</root>
                   </compileSourceRoots>
                   <testIncludes>${lint.files}</testIncludes>
-                  <testExcludes>module-info.java</testExcludes>
                   <outputDirectory>${project.build.directory}/error-prone</outputDirectory>
                   <compilerArgs combine.children="append">
                     <arg>-Xplugin:ErrorProne ${errorprone.args}</arg>

@@ -44,7 +44,8 @@ end_step() { # end_step STATUS: finds the failures that no test report shows, an
     fi
   )
   [ -z "$failures" ] || tee -a "$report/failures" <<<"$failures" | sed 's/^/  /'
-  sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?SKIPPED$/\1, because a module that it needs was not built/p' "$step_log" >"$report/unbuilt"
+  sed -nE 's/^\[INFO\] (.*[^. ]) \.* ?SKIPPED$/\1/p' "$step_log" |
+    awk '{ all = all $0 ", " } END { if (NR) print all "because a module that they need was not built" }' >"$report/unbuilt"
   read_cpu
   echo "$step_description ($((SECONDS - step_began)) s, $((cpu - step_cpu)) s of CPU time)" >>"$report/steps"
 }

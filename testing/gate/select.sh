@@ -16,13 +16,13 @@ select_lint_files() {
     [ "$(git show "$base:pom.xml" | linter_settings)" != "$(linter_settings <pom.xml)" ]; then
     return
   fi
-  # The paths below their source directory.
-  files=$(sed -nE 's#^(.*/src/(main|test)|testing/watchdog)/java/(.*\.java)$#\3#p' <<<"$files" | sort -u)
+  # The ends of the paths, without io/, because the linters start in different directories.
+  files=$(sed -nE 's#^(.*/src/(main|test)|testing/watchdog)/java/(io/)?(.*\.java)$#\4#p' <<<"$files" | sort -u)
   # The length of an argument is limited.
   ((${#files} < 60000)) || return 0
   lint_scope="the files that changed since $base"
   files=${files:-None.java}
-  lint_arguments=(-Dlint.files="${files//$'\n'/,}" -DspotlessFiles=".*/(${files//$'\n'/|})")
+  lint_arguments=(-Dlint.files="**/${files//$'\n'/,**/}" -DspotlessFiles=".*/(${files//$'\n'/|})")
 }
 
 linter_settings() { # prints the parts of the root POM that configure the formatter, Checkstyle and Error Prone

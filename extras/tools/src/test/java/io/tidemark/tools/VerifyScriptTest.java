@@ -242,7 +242,8 @@ class VerifyScriptTest {
 
         run("./verify", "--lint").assertHas(0, "on the files that changed since HEAD");
 
-        calls().forEach(call -> assertTrue(call.contains(" -Dlint.files=a/Edited.java,b/NewTest.java "), call));
+        String files = " -Dlint.files=**/a/Edited.java,**/b/NewTest.java ";
+        calls().forEach(call -> assertTrue(call.contains(files), call));
         run("./verify", "--lint", "--long").assertHas(0, "on all files");
     }
 

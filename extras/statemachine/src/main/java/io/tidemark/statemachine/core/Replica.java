@@ -318,9 +318,12 @@ public final class Replica {
     private SnapshotTask capture(long id, long offset) {
         final byte[] state = state();
         final Snapshot view = Objects.requireNonNull(machine.snapshot(), "snapshot() returned null");
+        final SnapshotTask task = new SnapshotTask(id, offset, version, snapshots.lastComplete(), state, view);
         // The time is 0 until the first command.
-        final boolean isEmpty = isStateless || timeMs == 0;
-        return new SnapshotTask(id, offset, version, snapshots.lastComplete(), state, view, isEmpty);
+        if (isStateless || timeMs == 0) {
+            task.allowEmpty();
+        }
+        return task;
     }
 
     /** Returns the outcome of a command of this host that a restored snapshot covers, or else null. */

@@ -39,17 +39,20 @@ public final class SnapshotTask implements AutoCloseable {
      */
     public record Trim(long commands, long snapshots) {}
 
-    /** {@code isEmpty} says that the machine is known to have no state. */
     @SuppressWarnings("ReferenceEquality")
-    SnapshotTask(
-            long id, long offset, int version, Trim previous, byte[] replicaState, Snapshot view, boolean isEmpty) {
+    SnapshotTask(long id, long offset, int version, Trim previous, byte[] replicaState, Snapshot view) {
         this.id = id;
         this.offset = offset;
         this.version = version;
         this.previous = previous;
         this.replicaState = replicaState;
         this.view = view;
-        this.mayBeEmpty = isEmpty || view == EMPTY;
+        this.mayBeEmpty = view == EMPTY;
+    }
+
+    /** Accepts an empty view, because the machine is known to have no state. */
+    void allowEmpty() {
+        mayBeEmpty = true;
     }
 
     /**
