@@ -35,7 +35,7 @@ class BrokerReleaseTest {
 
     @Test
     void shouldCountTheRegisteredBrokersByRelease() throws IOException {
-        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getAllByName("127.0.0.1")[0]);
                 Cluster cluster = new Cluster(root)) {
             Series metrics = new Series(cluster.start(1)::metrics);
             register(cluster, 2, silent, "");

@@ -77,6 +77,7 @@ final class EtcdNetwork {
         }
     }
 
+    @SuppressWarnings("deprecation") // An application may use an older gRPC, whose Netty has no replacement.
     private EventLoopGroup group() {
         EventLoopGroup running = group;
         if (running == null) {

@@ -3,8 +3,10 @@ package io.tidemark.coordination.zk.embedded;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.StringReader;
+import java.net.Socket;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -84,10 +86,9 @@ final class MemberPeer extends QuorumPeer implements Peer {
         // The default opens port 8080 if the host has Jetty.
         Internals.set(QuorumPeer.class, "adminServer", this, new DummyAdminServer());
         setUncaughtExceptionHandler((thread, thrown) -> onFailure.accept(thrown));
-        QuorumAuthLearner asFollower = (socket, host) -> PeerPorts.greetLeader(socket, electedId(), membership);
-        QuorumAuthServer asLeader = (socket, input) -> PeerPorts.admitFollower(socket, input, membership);
-        Internals.set(QuorumPeer.class, "authLearner", this, asFollower);
-        Internals.set(QuorumPeer.class, "authServer", this, asLeader);
+        Introductions introductions = new Introductions();
+        Internals.set(QuorumPeer.class, "authLearner", this, introductions);
+        Internals.set(QuorumPeer.class, "authServer", this, introductions);
         // Selects version 1 of the election protocol.
         setMultiAddressEnabled(false);
         setMyid(own.serverId());
@@ -100,6 +101,23 @@ final class MemberPeer extends QuorumPeer implements Peer {
         setInitLimit(Math.max(INIT_TICKS_MIN, syncTicks));
         setMinSessionTimeout(2 * TICK_MS);
         setMaxSessionTimeout((int) TimeUnit.MINUTES.toMillis(10));
+    }
+
+    /** Uses ZooKeeper's hooks for authentication to let a follower and its leader check each other's identity. */
+    private final class Introductions implements QuorumAuthLearner, QuorumAuthServer {
+        @Override
+        public void authenticate(Socket socket, String host) throws IOException {
+            PeerPorts.greetLeader(socket, electedId(), membership);
+        }
+
+        @Override
+        public void authenticate(Socket socket, DataInputStream input) throws IOException {
+            PeerPorts.admitFollower(socket, input, membership);
+        }
+
+        /** ZooKeeper calls this from 3.9.6 on. There is nothing to release. */
+        @Override
+        public void shutdown() {}
     }
 
     /** Loads the data, binds the ports and starts to look for a leader. The caller must {@link #close} in any case. */
