@@ -9,17 +9,25 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 
-/** The starter keeps the properties, bean names and public classes of each release. */
+/**
+ * The starter keeps the properties, bean names and public classes of each release, and the methods of
+ * {@link TidemarkListener} and {@link TidemarkTemplate}.
+ */
 final class ReleasedNamesTest {
     private static final Pattern PROPERTY = Pattern.compile("\"name\" : \"([^\"]+)\"");
 
@@ -29,7 +37,7 @@ final class ReleasedNamesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"99287f3b", "3d9007b3"})
+    @ValueSource(strings = {"99287f3b", "3d9007b3", "a8016c0d"})
     void shouldKeepEveryName(String commit) throws IOException {
         Set<String> missing = new TreeSet<>(
                 Files.readAllLines(Path.of("../tools/src/test/resources/released", commit, "spring.txt")));
@@ -56,6 +64,21 @@ final class ReleasedNamesTest {
                     .filter(method -> method.isAnnotatedWith(Bean.class))
                     .forEach(method -> names.add("bean " + method.getName()));
         }
+        for (Class<?> type : List.of(TidemarkListener.class, TidemarkTemplate.class)) {
+            Stream.<Executable>concat(Stream.of(type.getConstructors()), Stream.of(type.getDeclaredMethods()))
+                    .filter(member -> Modifier.isPublic(member.getModifiers()))
+                    .forEach(member -> names.add("member " + member.toGenericString()));
+        }
+        // These share a line, so that a further element without a default is a change too.
+        Set<String> required = new TreeSet<>();
+        for (Method element : TidemarkListener.class.getDeclaredMethods()) {
+            if (element.getDefaultValue() == null) {
+                required.add(element.getName());
+            } else {
+                names.add("default TidemarkListener." + element.getName() + "=" + element.getDefaultValue());
+            }
+        }
+        names.add("required TidemarkListener " + required);
         return names;
     }
 }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -27,8 +28,8 @@ final class ReleaseRecorder {
     private static final List<String> FILES = Stream.of(
                     TEXT_FILES,
                     CLUSTERS,
-                    List.of("access", "standalone", "settings", "named", "archive"),
-                    List.of("embedded", "members", "transactions", "digests"))
+                    List.of("access", "standalone", "settings", "named", "archive", "history", "backups", "features"),
+                    List.of("embedded", "members", "transactions", "digests", "dead-letters", "postgres"))
             .flatMap(List::stream)
             .toList();
     private static final List<String> KILLED = List.of("killed", "settings", "named", "archive", "transactions");
@@ -69,12 +70,18 @@ final class ReleaseRecorder {
             case "frames" -> Files.write(directory.resolve("frames.txt"), SampleFrames.everyMessage());
             case "configurations" ->
                 Files.writeString(directory.resolve("configurations.txt"), SampleConfigurations.record());
-            case "clean", "killed", "zookeeper" -> runCluster(directory, name);
+            case "clean", "killed", "zookeeper" ->
+                runCluster(directory, name, () -> new SampleCluster(directory, name.equals("zookeeper")));
+            case "postgres" -> runOnPostgres(directory, scratch);
             case "access" -> SampleAccess.write(directory, scratch);
             case "standalone" -> SampleStandalone.write(directory);
             case "settings" -> SampleSettings.write(directory);
             case "named" -> SampleNamedLogs.write(directory);
             case "archive" -> SampleArchive.write(directory, scratch);
+            case "history" -> SampleHistory.write(directory);
+            case "backups" -> SampleBackups.write(directory);
+            case "features" -> SampleFeatures.write(directory);
+            case "dead-letters" -> SampleDeadLetters.write(directory);
             case "embedded" -> runEnsemble(directory);
             case "members" -> SampleMembers.write(directory);
             case "transactions" -> SampleTransactions.write(directory);
@@ -104,7 +111,6 @@ final class ReleaseRecorder {
     private static void runChild(String name, Path directory, Path scratch) throws Exception {
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Dzookeeper.preAllocSize=16",
                         "-cp",
                         System.getProperty("java.class.path"),
@@ -138,16 +144,16 @@ final class ReleaseRecorder {
     }
 
     /** Runs the cluster twice, so that its logs hold several leader epochs. */
-    private static void runCluster(Path directory, String sample) throws Exception {
+    private static void runCluster(Path directory, String sample, Callable<SampleCluster> opener) throws Exception {
         int count = 1;
-        try (SampleCluster cluster = new SampleCluster(directory, sample.equals("zookeeper"))) {
+        try (SampleCluster cluster = opener.call()) {
             Client client = cluster.start();
             SampleCluster.createTopics(client);
             count += SampleCluster.produce(client);
             SampleTable.write(client);
             SampleGroups.write(client);
         }
-        try (SampleCluster cluster = new SampleCluster(directory, sample.equals("zookeeper"))) {
+        try (SampleCluster cluster = opener.call()) {
             Client client = cluster.start();
             SampleCluster.awaitFullIsr(client);
             count += SampleCluster.produce(client);
@@ -164,6 +170,16 @@ final class ReleaseRecorder {
                             client.admin().describeTopic(SampleCluster.SINGLE).topicId()));
             if (sample.equals("killed")) {
                 kill();
+            }
+        }
+    }
+
+    private static void runOnPostgres(Path directory, Path scratch) throws Exception {
+        try (SamplePostgres database = new SamplePostgres(scratch)) {
+            runCluster(directory, "postgres", () -> new SampleCluster(directory, database.uri()));
+            database.dump(directory);
+            try (SampleCluster cluster = new SampleCluster(directory, database.uri())) {
+                Files.write(directory.resolve("entries.txt"), cluster.entries());
             }
         }
     }

@@ -8,12 +8,14 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The credentials and access rules of a release allow what they allowed then, and nothing else. */
+@Tag("slow")
 @Timeout(180)
 class ReleasedAccessTest {
     @TempDir

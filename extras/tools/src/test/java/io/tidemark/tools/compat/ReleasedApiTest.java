@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ class ReleasedApiTest {
         assertEquals("", String.join("\n", breaks), ADVICE);
     }
 
+    @Tag("slow")
     @Test
     void shouldKeepEveryName(@TempDir Path directory) throws IOException {
         Set<String> missing = new TreeSet<>();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Await;
+import io.tidemark.log.ArchiveAdmin;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.RemoteLog;
@@ -12,31 +13,49 @@ import io.tidemark.tools.system.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** The logs and archives of {@link SampleArchive}, as a release wrote them, are read, continued and restored. */
+/**
+ * The logs and archives of {@link SampleArchive} and {@link SampleHistory}, as a release wrote them, are read,
+ * continued, restored and copied.
+ */
 @Timeout(180)
 class ReleasedArchiveTest {
     @TempDir
     Path directory;
 
-    @BeforeEach
-    void extract() throws IOException {
-        ReleasedFiles.FOURTH.extract("archive", directory);
+    static Stream<Arguments> logs() {
+        return EnumSet.range(ReleasedFiles.FOURTH, ReleasedFiles.NEWEST).stream()
+                .flatMap(release -> Stream.of(Arguments.of(release, "orders"), Arguments.of(release, "table")));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"orders", "table"})
-    void shouldReadEveryRecordAndContinueToUpload(String name, @TempDir Path copy) throws Exception {
+    @MethodSource("logs")
+    void shouldReadEveryRecordAndContinueToUpload(ReleasedFiles release, String name, @TempDir Path copy)
+            throws Exception {
+        release.extract("archive", directory);
+        boolean wasKilled = name.equals("orders");
+        if (wasKilled && release != ReleasedFiles.FOURTH) {
+            // Since 0.5, a log knows its directory. The extracted files are a copy whose original may still run.
+            ArchiveAdmin.of(directory.resolve(name))
+                    .remote(SampleArchive.store(directory, name))
+                    .reclaim();
+        }
         List<String> continued;
         try (Log log = open(name)) {
             assertEquals(expected(name), SampleArchive.describe(log));
+            if (wasKilled) {
+                assertTrue(log.remoteStatus().localStartOffset() > 51, "only the archive has that time");
+                assertEquals(51, log.offsetForTimestamp(SampleLogs.FIRST_TIMESTAMP + 51));
+            }
 
             SampleLogs.append(log, 1);
             assertEquals(log.logEndOffset(), log.upload(Await.DEADLINE));
@@ -50,17 +69,10 @@ class ReleasedArchiveTest {
         }
     }
 
-    @Test
-    void shouldFindATimeThatOnlyTheArchiveHas() {
-        try (Log log = open("orders")) {
-            assertTrue(log.remoteStatus().localStartOffset() > 51);
-            assertEquals(51, log.offsetForTimestamp(SampleLogs.FIRST_TIMESTAMP + 51));
-        }
-    }
-
     @ParameterizedTest
-    @ValueSource(strings = {"orders", "table"})
-    void shouldRestoreFromTheArchiveAlone(String name) throws Exception {
+    @MethodSource("logs")
+    void shouldRestoreFromTheArchiveAlone(ReleasedFiles release, String name) throws Exception {
+        release.extract("archive", directory);
         Directories.delete(directory.resolve(name));
         try (RemoteLog archive = RemoteLog.open(location(name))) {
             // Later releases may store more settings.
@@ -77,6 +89,37 @@ class ReleasedArchiveTest {
             assertTrue(expected(name).containsAll(settings), settings::toString);
             SampleLogs.append(log, 1);
             assertEquals(log.logEndOffset(), log.upload(Await.DEADLINE));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    void shouldCopyEveryEarlierStateAlsoAfterTheLogHasContinued(ReleasedFiles release) throws Exception {
+        release.extract("history", directory);
+        for (String name : List.of("orders", "table")) {
+            assertCopiesEveryState(name, "before");
+
+            try (Log log = open(name)) {
+                assertEquals(SampleHistory.GRACE_PERIOD, log.config().remote().remoteGracePeriod());
+                assertEquals(expected(name + "-" + (SampleHistory.STEPS - 1)), SampleLogs.describe(log));
+                log.append(new byte[1], new byte[1]);
+                log.deleteRecordsBefore(log.logEndOffset() - 1);
+                assertEquals(log.logEndOffset(), log.upload(Await.DEADLINE));
+            }
+
+            assertCopiesEveryState(name, "after");
+        }
+    }
+
+    private void assertCopiesEveryState(String name, String label) throws IOException {
+        try (RemoteLog archive = RemoteLog.open(location(name))) {
+            for (int step = 0; step < SampleHistory.STEPS; step++) {
+                Path copy = directory.resolve(label + "-" + name + "-" + step);
+                archive.copyTo(copy, SampleHistory.timeAfter(step));
+                try (Log log = Log.open(copy)) {
+                    assertEquals(expected(name + "-" + step), SampleLogs.describe(log), copy.toString());
+                }
+            }
         }
     }
 

@@ -5,16 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.coordination.postgres.fixture.LocalPostgres;
+import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Brokers serve everything in the data directories and the coordination store of a release. */
 @Timeout(180)
@@ -22,33 +27,42 @@ class ReleasedDataTest {
     @TempDir
     Path directory;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"clean", "killed", "zookeeper"})
-    void shouldServeTheDataOfTheNewestRelease(String sample) throws Exception {
-        assertServesEveryRecordAndAcceptsMore(ReleasedFiles.FOURTH, sample);
+    @Test
+    void shouldServeACleanlyStoppedClusterOfTheNewestRelease() throws Exception {
+        shouldServeEveryOtherCluster(ReleasedFiles.NEWEST, "clean");
+    }
+
+    static Stream<Arguments> otherClusters() {
+        return Stream.of(ReleasedFiles.values())
+                .flatMap(release -> Stream.of("clean", "killed", "zookeeper")
+                        .filter(sample -> release != ReleasedFiles.NEWEST || !sample.equals("clean"))
+                        .map(sample -> Arguments.of(release, sample)));
     }
 
     @Tag("slow")
     @ParameterizedTest
-    @CsvSource({
-        "FIRST,clean",
-        "FIRST,killed",
-        "FIRST,zookeeper",
-        "SECOND,clean",
-        "SECOND,killed",
-        "SECOND,zookeeper",
-        "THIRD,clean",
-        "THIRD,killed",
-        "THIRD,zookeeper"
-    })
-    void shouldServeTheDataOfEarlierReleases(ReleasedFiles release, String sample) throws Exception {
-        assertServesEveryRecordAndAcceptsMore(release, sample);
+    @MethodSource("otherClusters")
+    void shouldServeEveryOtherCluster(ReleasedFiles release, String sample) throws Exception {
+        release.extract(sample, directory);
+        assertServesEveryRecordAndAcceptsMore(release, new SampleCluster(directory, sample.equals("zookeeper")));
     }
 
-    private void assertServesEveryRecordAndAcceptsMore(ReleasedFiles release, String sample) throws Exception {
-        release.extract(sample, directory);
-        List<String> records = expected("records.txt");
-        try (SampleCluster cluster = new SampleCluster(directory, sample.equals("zookeeper"))) {
+    @Tag("slow")
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    void shouldServeAClusterOnPostgres(ReleasedFiles release, @TempDir Path scratch) throws Exception {
+        OptionalProgram.require(LocalPostgres.program().map(Path::toString).orElse("postgres"), LocalPostgres.ADVICE);
+        release.extract("postgres", directory);
+        try (SamplePostgres database = new SamplePostgres(scratch)) {
+            database.load(directory);
+            assertServesEveryRecordAndAcceptsMore(release, new SampleCluster(directory, database.uri()));
+        }
+    }
+
+    /** Closes the cluster. */
+    private void assertServesEveryRecordAndAcceptsMore(ReleasedFiles release, SampleCluster cluster) throws Exception {
+        try (cluster) {
+            List<String> records = expected("records.txt");
             assertEquals(expected("entries.txt"), cluster.entries());
             Client client = cluster.start();
             SampleCluster.awaitFullIsr(client);

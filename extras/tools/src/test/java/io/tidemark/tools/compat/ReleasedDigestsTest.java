@@ -10,35 +10,38 @@ import io.tidemark.statemachine.Replicated;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Hosts of {@link SampleAccount} compare their results with the digests that a release recorded. */
+@Tag("slow")
 @Timeout(180)
 class ReleasedDigestsTest {
     @TempDir
     Path directory;
 
-    @BeforeEach
-    void extract() throws IOException {
-        ReleasedFiles.FOURTH.extract("digests", directory);
-    }
-
-    @Test
-    void shouldAgreeAfterRestoringTheSnapshot() {
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldAgreeAfterRestoringTheSnapshot(ReleasedFiles release) throws IOException {
+        release.extract("digests", directory);
         assertAgrees(new SampleAccount(directory.resolve("new.db")), List.of("4", "0", "5", "6", "7"));
     }
 
-    @Test
-    void shouldAgreeAfterContinuingFromAStoredToken() {
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldAgreeAfterContinuingFromAStoredToken(ReleasedFiles release) throws IOException {
+        release.extract("digests", directory);
         assertAgrees(new SampleAccount(directory.resolve(SampleAccount.DATABASE)), List.of("6", "7"));
     }
 
     /** The other tests would also pass if hosts ignored the released digests. */
-    @Test
-    void shouldDivergeWithOtherResults() {
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldDivergeWithOtherResults(ReleasedFiles release) throws IOException {
+        release.extract("digests", directory);
         try (Broker broker = SampleBroker.start(directory);
                 Replicated<String, String> host = new SampleAccount(directory.resolve("new.db"), "$").start(broker)) {
             Await.until(

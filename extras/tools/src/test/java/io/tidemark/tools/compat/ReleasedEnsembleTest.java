@@ -23,16 +23,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The embedded ZooKeeper members of a release keep their data and their identity. */
+@Tag("slow")
 @Timeout(180)
 class ReleasedEnsembleTest {
     @TempDir
     Path directory;
 
-    @Test
-    void shouldRestoreBrokersAndAStateMachine() throws IOException {
-        ReleasedFiles.FOURTH.extract("embedded", directory);
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldRestoreBrokersAndAStateMachine(ReleasedFiles release) throws IOException {
+        release.extract("embedded", directory);
         List<List<String>> identities = identitiesOfBrokers();
         assertFalse(identities.contains(List.of()));
 
@@ -42,7 +46,6 @@ class ReleasedEnsembleTest {
     }
 
     @Test
-    @Tag("slow")
     void shouldRestoreMembersThatStoredNoIdentity() throws IOException {
         ReleasedFiles.THIRD.extract("embedded", directory);
         assertRestoresBrokersAndAStateMachine();
@@ -70,9 +73,10 @@ class ReleasedEnsembleTest {
         SampleCluster.assertNothingWasQuarantined(directory);
     }
 
-    @Test
-    void shouldKeepItsIdentityAfterChangesOfMembers() throws IOException {
-        ReleasedFiles.FOURTH.extract("members", directory);
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldKeepItsIdentityAfterChangesOfMembers(ReleasedFiles release) throws IOException {
+        release.extract("members", directory);
         try (SampleMembers members = new SampleMembers(directory)) {
             List<List<String>> identities = identities(members);
 
@@ -100,9 +104,10 @@ class ReleasedEnsembleTest {
         return IDS.stream().map(members::member).map(SampleMembers::identity).toList();
     }
 
-    @Test
-    void shouldRejectTheDirectoryOfAnotherMember() throws IOException {
-        ReleasedFiles.FOURTH.extract("members", directory);
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldRejectTheDirectoryOfAnotherMember(ReleasedFiles release) throws IOException {
+        release.extract("members", directory);
         try (SampleMembers members = new SampleMembers(directory)) {
             CoordinationException rejected =
                     assertThrows(CoordinationException.class, () -> members.start(4, members.member(9), IDS.size()));

@@ -14,7 +14,10 @@ enum ReleasedFiles {
     FIRST("6fe824b"),
     SECOND("81ed3083"),
     THIRD("99287f3b"),
-    FOURTH("3d9007b3");
+    FOURTH("3d9007b3"),
+    FIFTH("a8016c0d");
+
+    static final ReleasedFiles NEWEST = values()[values().length - 1];
 
     private final String commit;
 

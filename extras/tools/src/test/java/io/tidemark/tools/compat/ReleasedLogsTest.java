@@ -1,7 +1,10 @@
 package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
@@ -11,24 +14,29 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The standalone and named logs of a release keep their records, positions and settings. Each is opened twice, because
+ * The standalone and named logs of a release keep their records, positions and settings. A log is opened twice, because
  * the first open may rewrite its files.
  */
 @Timeout(180)
 class ReleasedLogsTest {
+    private static final String MAIL = "mail.eu-1";
+
     @TempDir
     Path directory;
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+    @EnumSource(from = "SECOND")
     void shouldOpenStandaloneLogsWithDefaults(ReleasedFiles release) throws IOException {
         release.extract("standalone", directory);
         for (int open = 0; open < 2; open++) {
@@ -37,9 +45,7 @@ class ReleasedLogsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(
-            mode = EnumSource.Mode.EXCLUDE,
-            names = {"FIRST", "SECOND"})
+    @EnumSource(from = "THIRD")
     void shouldApplyStoredSettingsAfterACloseAndAKill(ReleasedFiles release) throws IOException {
         release.extract("settings", directory);
         for (String name : SampleSettings.LOGS) {
@@ -52,23 +58,72 @@ class ReleasedLogsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"closed", "killed"})
-    void shouldOpenEveryNamedLog(String sample) throws IOException {
-        ReleasedFiles.FOURTH.extract("named", directory);
-        for (int open = 0; open < 2; open++) {
-            try (LogStore store = LogStore.open(directory.resolve(sample), LogStoreConfig.defaults())) {
-                assertEquals(
-                        SampleNamedLogs.NAMES,
-                        store.existing().stream()
-                                .map(TopicPartition::topic)
-                                .sorted()
-                                .toList());
-                List<String> lines = new ArrayList<>();
-                for (String name : SampleNamedLogs.NAMES) {
-                    lines.addAll(SampleLogs.describe(store.openShared(name, LogConfig.defaults())));
-                }
-                assertEquals(expected(sample), lines);
+    @EnumSource(from = "FOURTH")
+    void shouldOpenEveryNamedLog(ReleasedFiles release) throws IOException {
+        release.extract("named", directory);
+        for (String sample : List.of("closed", "killed")) {
+            for (int open = 0; open < 2; open++) {
+                assertEquals(expected(sample), describeNamedLogs(directory.resolve(sample)), sample);
             }
+        }
+    }
+
+    /** The new data directory has no checkpoints, so the start of a log can only come from its manifest. */
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    void shouldOpenNamedLogsWithoutTheirDataDirectory(ReleasedFiles release, @TempDir Path other) throws IOException {
+        release.extract("named", directory);
+        LogStore.open(other, LogStoreConfig.defaults()).close();
+        for (String name : SampleNamedLogs.NAMES) {
+            Files.move(directory.resolve("closed/" + name + "-0"), other.resolve(name + "-0"));
+        }
+
+        assertEquals(expected("closed"), describeNamedLogs(other));
+    }
+
+    /** The manifest says whether the log was closed, and how far it was flushed. */
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows does not show that a directory is a copy")
+    void shouldAcceptAMissingLastSegmentOnlyInACopyOfARunningLog(ReleasedFiles release) throws IOException {
+        release.extract("named", directory);
+        deleteLastSegment("closed");
+        long base = deleteLastSegment("killed");
+
+        try (LogStore closed = LogStore.open(directory.resolve("closed"), LogStoreConfig.defaults());
+                LogStore killed = LogStore.open(directory.resolve("killed"), LogStoreConfig.defaults())) {
+            assertThrows(CorruptLogException.class, () -> closed.openShared(MAIL, LogConfig.defaults()));
+
+            Log log = killed.openShared(MAIL, LogConfig.defaults());
+            assertEquals(base, log.logEndOffset());
+            assertTrue(log.recoveryReport().lostOffsets() > 0, log.recoveryReport()::toString);
+        }
+    }
+
+    /** Returns its base offset. */
+    private long deleteLastSegment(String sample) throws IOException {
+        try (Stream<Path> files = Files.list(directory.resolve(sample).resolve(MAIL + "-0"))) {
+            Path last = files.filter(file -> file.toString().endsWith(".log"))
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow();
+            Files.delete(last);
+            return Long.parseLong(last.getFileName().toString().replace(".log", ""));
+        }
+    }
+
+    private static List<String> describeNamedLogs(Path data) {
+        try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
+            assertEquals(
+                    SampleNamedLogs.NAMES,
+                    store.existing().stream()
+                            .map(TopicPartition::topic)
+                            .sorted()
+                            .toList());
+            List<String> lines = new ArrayList<>();
+            for (String name : SampleNamedLogs.NAMES) {
+                lines.addAll(SampleLogs.describe(store.openShared(name, LogConfig.defaults())));
+            }
+            return lines;
         }
     }
 

@@ -26,30 +26,35 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The transactions of {@link SampleTransactions}, as a release wrote them, stay committed, aborted or open. */
+@Tag("slow")
 @Timeout(180)
 class ReleasedTransactionsTest {
     @TempDir
     Path directory;
 
-    @BeforeEach
-    void extract() throws IOException {
-        ReleasedFiles.FOURTH.extract("transactions", directory);
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldKeepTheOpenTransactionAfterACleanStop(ReleasedFiles release) throws IOException {
+        release.extract("transactions", directory);
+        assertKeepsTheOpenTransactionUntilItsSuccessorStarts();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void shouldKeepTheOpenTransactionAfterACleanStopUntilItsSuccessorStarts(boolean wasRolledBack) throws IOException {
-        if (wasRolledBack) {
-            dropTransactionsFromSnapshots();
-        }
+    @Test
+    void shouldKeepTheOpenTransactionAfterARollback() throws IOException {
+        ReleasedFiles.FOURTH.extract("transactions", directory);
+        dropTransactionsFromSnapshots();
+        assertKeepsTheOpenTransactionUntilItsSuccessorStarts();
+    }
+
+    private void assertKeepsTheOpenTransactionUntilItsSuccessorStarts() throws IOException {
         try (Broker broker = SampleBroker.start(directory.resolve("closed"))) {
             Client client = broker.client();
             awaitMarkers(client);
@@ -89,6 +94,7 @@ class ReleasedTransactionsTest {
 
     @Test
     void shouldListTheFeatureWithoutANewTransactionAndHandTheDirectoryBack() throws IOException {
+        ReleasedFiles.FOURTH.extract("transactions", directory);
         Path data = directory.resolve("closed/broker-1");
         Path state = data.resolve("tidemark.properties");
         try (Broker broker = SampleBroker.start(directory.resolve("closed"))) {
@@ -115,8 +121,10 @@ class ReleasedTransactionsTest {
     }
 
     /** A copy of a killed broker's directory may lack records, so the coordinator aborts what was open. */
-    @Test
-    void shouldKeepEveryOutcomeAndAbortTheOpenTransactionAfterAKill() throws IOException {
+    @ParameterizedTest
+    @EnumSource(from = "FOURTH")
+    void shouldKeepEveryOutcomeAndAbortTheOpenTransactionAfterAKill(ReleasedFiles release) throws IOException {
+        release.extract("transactions", directory);
         try (Broker broker = SampleBroker.start(directory.resolve("killed"))) {
             Client client = broker.client();
             awaitState(client, "CompleteAbort");

@@ -73,6 +73,13 @@ final class SampleCluster implements AutoCloseable {
         closers.push(coordination::close);
     }
 
+    /** Connects to a coordination service that the caller runs. */
+    SampleCluster(Path directory, String uri) {
+        this.directory = directory;
+        coordination = Coordinations.open(uri, CoordinationConfig.defaults());
+        closers.push(coordination::close);
+    }
+
     /** Starts the brokers and returns a client, which is closed with the cluster. */
     Client start() {
         for (int id = 1; id <= 3; id++) {
@@ -190,11 +197,14 @@ final class SampleCluster implements AutoCloseable {
     }
 
     static String line(ConsumedRecord record) {
-        List<String> headers = record.headers().stream()
+        return record.topic() + "-" + record.partition() + " " + record.offset() + " " + record.timestamp() + " "
+                + text(record.key()) + " " + text(record.value()) + " " + headers(record);
+    }
+
+    static List<String> headers(ConsumedRecord record) {
+        return record.headers().stream()
                 .map(header -> header.key() + "=" + text(header.value()))
                 .toList();
-        return record.topic() + "-" + record.partition() + " " + record.offset() + " " + record.timestamp() + " "
-                + text(record.key()) + " " + text(record.value()) + " " + headers;
     }
 
     static String text(byte @Nullable [] bytes) {

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Fills and describes the logs of {@link SampleArchive} and {@link SampleNamedLogs}. */
+/** Fills and describes the standalone and named logs of the samples. */
 final class SampleLogs {
     static final long FIRST_TIMESTAMP = 1_700_000_000_000L;
 
