@@ -32,9 +32,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class RollingUpgradeTest {
     private static final String C1 = "-XX:TieredStopAtLevel=1";
-    /** Releases up to 0.4 do not start without it. */
-    private static final String FLAG = "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED";
-
     private static final int RECORDS_PER_SECOND = 2_000;
     private static final long SILENCE_OFF = -1;
 
@@ -42,16 +39,16 @@ class RollingUpgradeTest {
     Path directory;
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "POSTGRESQL")
+    @EnumSource
     void shouldKeepEveryRecord(Soak.Service kind) throws Exception {
         String jar = PreviousRelease.jar().toString();
         try (Network network = new Network();
-                Launcher previous = Launcher.measured(directory, MeasuredMain.class, C1, FLAG, "-cp", jar);
+                Launcher previous = Launcher.measured(directory, MeasuredMain.class, C1, "-cp", jar);
                 Launcher current = Launcher.measured(directory, MeasuredMain.class, C1)) {
             SoakService service = switch (kind) {
                 case ZK -> new SoakStores(Ensemble.Backend.ZK, false, previous, network);
                 case ETCD -> new SoakStores(Ensemble.Backend.ETCD, false, previous, network);
-                case POSTGRESQL -> throw new AssertionError("the previous release lacks this back end");
+                case POSTGRESQL -> new SoakStores(Ensemble.Backend.POSTGRESQL, false, previous, network);
                 case EMBEDDED -> new EmbeddedMembers(network);
             };
             SoakCluster cluster = new SoakCluster(service, SILENCE_OFF, previous, network);
@@ -74,7 +71,6 @@ class RollingUpgradeTest {
                 GroupLoad.class,
                 List.of(
                         C1,
-                        FLAG,
                         "-Xmx128m",
                         "-cp",
                         jar
