@@ -8,6 +8,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.spi.DurableFiles;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Dependency rules of this module. */
 @AnalyzeClasses(packages = "io.tidemark.coordination", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 final class ArchitectureTest {
     @ArchTest
     static final ArchRule INTERFACE_KNOWS_NO_BACK_END = classes()

@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.log.state.CleanerProgress;
@@ -31,6 +32,7 @@ import java.util.TreeSet;
 
 /** Holds the module's layers, and who may change the state of a log. */
 @AnalyzeClasses(packages = "io.tidemark.log", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class StructureTest {
     private static final String ROOT = "io.tidemark.log.";
     private static final int CYCLE_MAX = 9;

@@ -12,6 +12,7 @@ import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.watchdog.StructureRules;
@@ -29,6 +30,7 @@ import org.slf4j.Logger;
 
 /** Holds the lane's layers and sizes, and who may change each part of an event or a partition. */
 @AnalyzeClasses(packages = "io.tidemark.pipeline", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class LaneStructureTest {
     private static final String ROOT = "io.tidemark.pipeline.";
 

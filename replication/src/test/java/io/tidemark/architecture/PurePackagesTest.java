@@ -9,6 +9,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.log.FileNames;
@@ -35,6 +36,7 @@ import java.util.random.RandomGeneratorFactory;
             "io.tidemark.text"
         },
         importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class PurePackagesTest {
     private static final DescribedPredicate<JavaClass> DATA = resideInAnyPackage(
                     "java.lang",

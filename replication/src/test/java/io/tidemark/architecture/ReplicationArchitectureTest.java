@@ -13,6 +13,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.CoordinationException;
@@ -53,6 +54,7 @@ import java.util.concurrent.ThreadLocalRandom;
             "io.tidemark.wire"
         },
         importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class ReplicationArchitectureTest {
     /** Operators and tests call these; the simulator does not. */
     private static final DescribedPredicate<JavaClass> SECURITY_FILE_WRITERS =

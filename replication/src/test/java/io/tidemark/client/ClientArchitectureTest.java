@@ -4,11 +4,13 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** Dependency rules between the packages that implement the client. */
 @AnalyzeClasses(packages = "io.tidemark.client.internal", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class ClientArchitectureTest {
     @ArchTest
     static final ArchRule CLIENT_PACKAGES_ARE_LAYERED = layeredArchitecture()

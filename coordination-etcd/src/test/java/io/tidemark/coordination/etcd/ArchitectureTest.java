@@ -5,6 +5,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.util.UUID;
 
 /** Dependency rules of this module. */
 @AnalyzeClasses(packages = "io.tidemark.coordination.etcd", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 final class ArchitectureTest {
     @ArchTest
     static final ArchRule KNOWS_ONLY_THE_INTERFACE_AND_ETCD = classes()

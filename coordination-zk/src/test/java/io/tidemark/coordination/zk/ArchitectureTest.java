@@ -5,6 +5,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.Random;
 
 /** Dependency rules of this module. */
 @AnalyzeClasses(packages = "io.tidemark.coordination.zk", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 final class ArchitectureTest {
     @ArchTest
     static final ArchRule KNOWS_ONLY_THE_INTERFACE_AND_ZOOKEEPER = classes()

@@ -13,9 +13,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Holds the module's structure, and rules whose violation would show only in the shaded jar or on the module path. */
+@Tag("slow")
 class ArchitectureTest {
     private static final String ROOT = "io.tidemark.kafka";
     private static final JavaClasses MAIN = new ClassFileImporter()

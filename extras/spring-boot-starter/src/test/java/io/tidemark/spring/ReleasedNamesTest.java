@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
@@ -28,6 +29,7 @@ import org.springframework.context.annotation.Bean;
  * The starter keeps the properties, bean names and public classes of each release, and the methods of
  * {@link TidemarkListener} and {@link TidemarkTemplate}.
  */
+@Tag("slow")
 final class ReleasedNamesTest {
     private static final Pattern PROPERTY = Pattern.compile("\"name\" : \"([^\"]+)\"");
 

@@ -10,6 +10,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.spi.DurableFiles;
@@ -21,6 +22,7 @@ import java.util.Random;
 
 /** Dependency rules of the command line. */
 @AnalyzeClasses(packages = "io.tidemark.tools", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 final class ArchitectureTest {
     private static final String SYSTEM = "io.tidemark.tools.system";
     private static final String VERIFY = "io.tidemark.tools.verify";

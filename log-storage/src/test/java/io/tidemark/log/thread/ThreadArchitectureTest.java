@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keeps the library's threads on {@link Runner}. It reads sources, because no module has all the others' classes. */
+@Tag("slow")
 class ThreadArchitectureTest {
     private static final Pattern THREAD = Pattern.compile("new (java\\.lang\\.)?(FastThreadLocal)?Thread\\("
             + "|extends (FastThreadLocal)?Thread\\b|defaultThreadFactory|new DefaultThreadFactory"

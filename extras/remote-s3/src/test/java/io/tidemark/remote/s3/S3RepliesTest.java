@@ -316,6 +316,7 @@ class S3RepliesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"upload", "reply", "download"})
+    @Tag("slow")
     void shouldEndACallThatMakesNoProgress(String phase) throws IOException {
         store = owner.singleAttempts(() -> Duration.ofMillis(300));
 
@@ -326,6 +327,7 @@ class S3RepliesTest {
 
     @ParameterizedTest
     @CsvSource({"upload, true", "reply, true", "download, true", "upload, false", "download, false"})
+    @Tag("slow")
     void shouldEndABlockedCallOnAnInterruptOrAClose(String phase, boolean interrupts) throws IOException {
         store = owner;
         final Executable call = stalledIn(phase);

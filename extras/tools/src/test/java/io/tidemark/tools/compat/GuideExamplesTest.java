@@ -24,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +60,7 @@ final class GuideExamplesTest {
     }
 
     @TestFactory
+    @Tag("slow")
     List<DynamicTest> shouldRunEveryExample() throws IOException {
         List<GuideBlock> blocks = blocks();
         Map<String, GuideScript> scripts = GuideScript.parse(Files.readString(SCRIPTS));
@@ -93,6 +95,7 @@ final class GuideExamplesTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportAnExampleThatHangs() {
         String message = failureOf("new CountDownLatch(1).await();", Duration.ofMillis(100));
 

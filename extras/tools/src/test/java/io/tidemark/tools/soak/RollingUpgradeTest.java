@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Replaces three broker processes of the previous release, one at a time, while clients of both versions produce and
  * consume. Every record is checked.
  */
-@EnabledIfSystemProperty(named = "tidemark.long", matches = "true")
+@Tag("long")
 @Timeout(1800)
 @Tag("slow")
 class RollingUpgradeTest {
