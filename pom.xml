@@ -82,12 +82,16 @@
     <zookeeper.version>3.9.6</zookeeper.version>
     <argLine/>
     <skipTests>false</skipTests>
+    <!-- Skips the tests that need further JVMs: the executions c2, flag and windows, and the integration tests. -->
+    <test.extras.skip>${skipTests}</test.extras.skip>
     <!-- Skips all integration tests. -->
-    <invoker.skip>${skipTests}</invoker.skip>
+    <invoker.skip>${test.extras.skip}</invoker.skip>
     <!-- Skips only the projects in src/it, which Maven builds as a user would. -->
     <example-projects.skip>${invoker.skip}</example-projects.skip>
-    <!-- A JUnit tag expression that selects the tests. ./verify sets it. -->
+    <!-- A JUnit tag expression that selects the tests. -->
     <test.tags>!long</test.tags>
+    <!-- The same for the first execution of a module, which ./verify divides into the quick and the slow tests. -->
+    <test.first.tags>${test.tags}</test.first.tags>
     <!-- A subdirectory for the reports, so that a second run of a class keeps the report of the first. -->
     <test.reports/>
     <!-- Most tests end before the optimizing compiler pays off. Those that need it are tagged "c2". -->
@@ -715,7 +719,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <groups>${test.tags}</groups>
+              <groups>${test.first.tags}</groups>
               <excludedGroups>${test.separate.tags}</excludedGroups>
               <forkCount>${test.forks}</forkCount>
             </configuration>
@@ -728,6 +732,7 @@
             </goals>
             <configuration>
               <groups>c2 &amp; !flag &amp; (${test.tags})</groups>
+              <skipTests>${test.extras.skip}</skipTests>
               <reportNameSuffix>c2</reportNameSuffix>
               <!-- Allocation tests come first, before other tests add to the compiler's type profiles. -->
               <runOrder>alphabetical</runOrder>
@@ -743,6 +748,7 @@
             </goals>
             <configuration>
               <groups>(flag | both-modes) &amp; (${test.tags})</groups>
+              <skipTests>${test.extras.skip}</skipTests>
               <reportNameSuffix>flag</reportNameSuffix>
               <runOrder>alphabetical</runOrder>
               <argLine>@{argLine} ${test.c2.jvm} --add-exports java.base/jdk.internal.misc=ALL-UNNAMED</argLine>

@@ -19,8 +19,6 @@
     <!-- The second run of the tests, with the rules of Windows: which tests, and every how many crash points. -->
     <windows.tags>windows &amp; !long &amp; !windows-long</windows.tags>
     <windows.crash.steps>11</windows.crash.steps>
-    <!-- ./verify narrows the second run with this tag expression. -->
-    <windows.selection>any()</windows.selection>
     <!-- Test support that other modules need at run time. Compiled as main code, packaged in a jar of its own. -->
     <fixtures>io/tidemark/log/io/fake/**</fixtures>
   </properties>
@@ -97,7 +95,8 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <groups>(${windows.tags}) &amp; !flag &amp; (${windows.selection})</groups>
+              <groups>(${windows.tags}) &amp; !flag</groups>
+              <skipTests>${test.extras.skip}</skipTests>
               <forkCount>${test.forks}</forkCount>
               <reportNameSuffix>windows</reportNameSuffix>
               <systemPropertyVariables>

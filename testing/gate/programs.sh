@@ -87,13 +87,13 @@ find_newer_jdk() {
 install_test_programs() {
   install_build_programs
   need etcd etcd-server
-  # Those who have Chromium under another name say so in this property.
-  [[ ${options[*]-} == *-Dtidemark.chromium=* ]] || want chromium chromium
-  want kcat kcat
   want postgres postgresql
-  install_weed
   # Only slow tests that are no samples use these.
   if [[ $mode != gate && $mode != quick ]]; then
+    # Those who have Chromium under another name say so in this property.
+    [[ ${options[*]-} == *-Dtidemark.chromium=* ]] || want chromium chromium
+    want kcat kcat
+    install_weed
     want pgbouncer pgbouncer
     install_minio
     find_newer_jdk

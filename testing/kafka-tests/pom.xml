@@ -160,8 +160,6 @@
             </goals>
             <configuration>
               <test>JavaClientIT</test>
-              <!-- The whole class, because ./verify runs its sample only with the newest client. -->
-              <groups>any() | none()</groups>
               <skipITs>${old-clients.skip}</skipITs>
               <reportNameSuffix>3.0.2</reportNameSuffix>
               <classpathDependencyExcludes>org.apache.kafka:*</classpathDependencyExcludes>
@@ -190,8 +188,6 @@
             </goals>
             <configuration>
               <test>JavaClientIT</test>
-              <!-- The whole class, because ./verify runs its sample only with the newest client. -->
-              <groups>any() | none()</groups>
               <skipITs>${middle-client.skip}</skipITs>
               <reportNameSuffix>3.9.2</reportNameSuffix>
               <classpathDependencyExcludes>org.apache.kafka:*</classpathDependencyExcludes>

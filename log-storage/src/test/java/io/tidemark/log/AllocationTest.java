@@ -17,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Appends, scans and idle maintenance cycles do not allocate. */
 @Tag("c2")
 @Tag("slow")
-@Tag("sample-allocation")
 class AllocationTest {
     private static final int OPERATIONS = 40_000;
     private static final int ROLLS = 20;

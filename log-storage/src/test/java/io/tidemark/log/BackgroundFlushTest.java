@@ -187,6 +187,7 @@ class BackgroundFlushTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldBoundTheTotalOfManySmallLogsAndLeaveQuietOnesAlone() {
         try (LogStore store = open("data", disk, FLUSH_BYTES)) {
             final Log quiet = store.openLog(ORDERS, TOPIC, LARGE);

@@ -27,6 +27,7 @@ import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -254,6 +255,7 @@ class BatchContentTest {
 
     // The greatest number of records, however much room is left.
     @Test
+    @Tag("slow")
     void shouldTakeRecordsUpToTheLimit() {
         final BatchBuilder builder = new BatchBuilder(BatchBuilder.RECORDS_MAX * 10);
         for (int i = 1; i < BatchBuilder.RECORDS_MAX; i++) {

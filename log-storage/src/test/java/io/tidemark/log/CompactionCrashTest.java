@@ -24,7 +24,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Interrupts a compaction that merges segments, rewrites single ones and removes tombstones, at each I/O step. */
 @Tag("windows")
-@Tag("sample-windows")
 class CompactionCrashTest {
     private static final long SEED = 19;
 
@@ -102,6 +101,7 @@ class CompactionCrashTest {
 
     @ParameterizedTest
     @MethodSource("steps")
+    @Tag("slow")
     void shouldRecoverFromCrash(int step) throws IOException {
         final Run run = new Run();
         run.faulty.crashAt(step);
@@ -116,6 +116,7 @@ class CompactionCrashTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRecoverFromCrashWhileCompletingMerge() throws IOException {
         boolean hasCrashed = true;
         for (int step = 1; hasCrashed; step += CrashWalk.STEPS) {

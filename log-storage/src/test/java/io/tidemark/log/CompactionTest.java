@@ -110,6 +110,7 @@ class CompactionTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldExpireTombstonesDespiteFrequentPasses() {
         open();
         for (int i = 0; i < 100; i++) {
@@ -352,6 +353,7 @@ class CompactionTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotDisturbReadersOrLeases(@TempDir(factory = MemoryDisk.class) Path directory) {
         table.storeConfig.mappingsMax(2);
         final Log log = table.open(new SystemFileSystem(), directory);
@@ -386,6 +388,7 @@ class CompactionTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepEveryKeyDespiteHashCollisions(@TempDir(factory = MemoryDisk.class) Path directory) {
         // About ten pairs of this many keys share a 32-bit hash.
         final int keys = 300_000;

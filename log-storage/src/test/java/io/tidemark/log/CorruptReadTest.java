@@ -217,6 +217,7 @@ class CorruptReadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void shouldNoticeASegmentThatIsCutOrRemoved(boolean isCompacted) throws IOException {
         write(isCompacted, 0);
         final Path file = SmallLog.files(root, ".log").get(1);
@@ -236,6 +237,7 @@ class CorruptReadTest {
 
     @ParameterizedTest
     @ValueSource(strings = {".index", ".timeindex", ".summary"})
+    @Tag("slow")
     void shouldGiveTheSameResultsWithAnyDerivedFile(String suffix) throws IOException {
         write(suffix.equals(".index"), 0);
         final List<Path> files = SmallLog.files(root, suffix);

@@ -20,6 +20,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ class DirectoryLockTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepTheLockAfterRejectedOpens() throws Exception {
         final Path data = root.resolve("data");
         final Path lock = data.resolve(".lock");
@@ -93,6 +95,7 @@ class DirectoryLockTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLeakNoDescriptorsAfterFlushes() throws IOException {
         final long before = descriptors();
         for (int i = 0; i < 40; i++) {

@@ -14,6 +14,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ class IndexReuseTest {
 
     // An index that was filled by another segment would lead to a wrong place, or a wrong time.
     @Test
+    @Tag("slow")
     void shouldFindEveryRecordByOffsetAndTime() throws InterruptedException {
         final long seed = 20261219;
         final String replay = "seed=" + seed + "; replay: -Dtest=IndexReuseTest";

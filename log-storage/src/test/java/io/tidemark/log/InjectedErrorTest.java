@@ -258,6 +258,7 @@ class InjectedErrorTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReleaseTheDirectoryAfterAnErrorAtAnyStepOfClose() throws Exception {
         for (int step = 1; !disk.isFaultPending(); step++) {
             final Log log = StandaloneLogs.open(

@@ -15,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +73,7 @@ class InterruptTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldCompleteCallsThatAreInterruptedInProgress() {
         final long seed = Long.getLong("seed", 1);
         final SplittableRandom random = new SplittableRandom(seed);

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ class JvmFlagsTest {
 
     // A second process is rejected while the directory is in use and accepted afterwards.
     @Test
+    @Tag("slow")
     void shouldRejectASecondProcess() throws IOException, InterruptedException {
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertTrue(store.existing().isEmpty());

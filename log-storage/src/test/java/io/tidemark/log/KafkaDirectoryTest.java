@@ -106,6 +106,7 @@ class KafkaDirectoryTest {
     // Kafka opens the directory as clean and finds the same records, epoch ends and offsets by time.
     @ParameterizedTest
     @ValueSource(longs = {0, 411, 1234})
+    @Tag("slow")
     void shouldLetKafkaReadEveryKindOfBatch(long logStart) throws Exception {
         final long[] times = LongStream.range(0, 300)
                 .map(i -> 1_700_000_000_000L + i * 9_000L)
@@ -180,6 +181,7 @@ class KafkaDirectoryTest {
 
     // Logs from Kafka, with create time and append time: reading records, offsets by time, and appending.
     @Test
+    @Tag("slow")
     void shouldReadEveryKindOfBatchThatKafkaWrote() throws Exception {
         for (final String type : List.of("CreateTime", "LogAppendTime")) {
             final Path store = directory.resolve(type);

@@ -129,6 +129,7 @@ class LogAgainstModelTest {
     }
 
     @Property(tries = 20, seed = "20261202")
+    @net.jqwik.api.Tag("slow")
     void shouldReadAtEveryEdge(@ForAll("operations") List<Operation> operations) throws IOException {
         final Path directory = MemoryDisk.createDirectory();
         try (ModelledLog log = new ModelledLog(directory)) {

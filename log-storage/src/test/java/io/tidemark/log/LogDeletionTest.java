@@ -314,6 +314,7 @@ class LogDeletionTest {
 
     // CP-05: a hundred logs go while their files are dirty, and their names are used again before the space is back.
     @Test
+    @Tag("slow")
     void shouldFreeTheSpaceOfDirtyLogsWhoseNamesAreUsedAgain() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
             for (int i = 0; i < 100; i++) {

@@ -43,6 +43,7 @@ class LogGuideTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldArchiveAndRestoreALog() throws IOException, InterruptedException {
         assertEquals(
                 "uploaded up to 1\ntwo pears\n",
@@ -50,6 +51,7 @@ class LogGuideTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSalvageACorruptLog() throws IOException, InterruptedException {
         final Path log = directory.resolve("corrupt");
         try (Log written = Log.open(log)) {

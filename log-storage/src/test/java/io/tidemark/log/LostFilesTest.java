@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +76,7 @@ class LostFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "log-0", FIRST, ".lock"})
+    @Tag("slow")
     void shouldFailAndLeaveTheReplacementUnchanged(String name) throws IOException {
         final List<Consumer<Log>> uses = List.of(
                 log -> {

@@ -48,6 +48,7 @@ class ReadOnlyLogTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Tag("slow")
     void shouldAgreeWithTheWriter(long seed) {
         final Random random = new Random(seed);
         final FileSystem disk = new MemoryFileSystem(4096);
@@ -79,6 +80,7 @@ class ReadOnlyLogTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReadAfterACrashAtEveryStepOfAMerge() {
         final LogConfig config =
                 SMALL.toBuilder().cleanupPolicy(CleanupPolicy.COMPACT).build();

@@ -310,6 +310,7 @@ class RecoveryTest {
 
     // ST-13, ST-35, D-02: derived files may be missing, empty, short, long, or of another segment.
     @Test
+    @Tag("slow")
     void shouldServeTheSameWhateverTheDerivedFilesContain() throws IOException {
         final Path live = directory.resolve("live");
         try (Log log = Log.openSingleWriter(live, SMALL)) {

@@ -176,6 +176,7 @@ class ReverseCursorTest {
     /** The base offset, the length, the last offset and the value. */
     @ParameterizedTest
     @ValueSource(ints = {7, 11, 26, 100})
+    @Tag("slow")
     void shouldReturnTheRecordsAfterACorruptBatchAndThenThrow(int field) throws IOException {
         final long batchBytes;
         try (Log log = Log.openSingleWriter(root, SMALL)) {

@@ -200,6 +200,7 @@ class SegmentGrowthTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldUseMostOfAFileSizeLimitAndThenNameIt() throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/prlimit")), "prlimit is missing; Debian has it in util-linux");
         final List<String> limit = List.of("/usr/bin/prlimit", "--fsize=" + 10 * MIB);

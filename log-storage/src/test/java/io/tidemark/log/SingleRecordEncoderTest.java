@@ -6,10 +6,12 @@ import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.write.SingleRecordEncoder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SingleRecordEncoderTest {
     @Test
+    @Tag("slow")
     void shouldEncodeLikeTheBuilderAtEveryLength() {
         final SingleRecordEncoder encoder = new SingleRecordEncoder();
         final BatchBuilder builder = new BatchBuilder(8192);

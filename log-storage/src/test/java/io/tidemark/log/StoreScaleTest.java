@@ -174,6 +174,7 @@ class StoreScaleTest {
 
     // The limits also hold if the owner has no listener and only appends to other logs.
     @Test
+    @Tag("slow")
     void shouldLetAnOwnerReleaseWhatItDoesNotUse() throws Exception {
         try (LogStore store = open()) {
             final Thread maintenance = new Thread(() -> {

@@ -94,6 +94,7 @@ class StoreScrubberTest {
     // D-03, D-04: covers every batch field, including those outside the checksum. The error gives the field and
     // position.
     @Test
+    @Tag("slow")
     void shouldFailALogWhenAByteOfAClosedSegmentIsFlipped() throws IOException {
         final Path whole = directory.resolve("whole");
         final int size = TestBatches.batch("value-3-" + "v".repeat(300)).capacity();
@@ -229,6 +230,7 @@ class StoreScrubberTest {
 
     // Reads are spread evenly over the interval, and stop when scrubbing is disabled.
     @Test
+    @Tag("slow")
     void shouldReadNoFasterThanTheIntervalAsks() {
         try (LogStore store = open(directory, INTERVAL)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);

@@ -207,6 +207,7 @@ class StreamedBatchTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldDecodeALargeSnappyBlockLikeTheLibrary() throws IOException {
         final ByteArrayOutputStream plain = new ByteArrayOutputStream();
         while (plain.size() < WINDOW + 100_000) {

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +56,7 @@ class UnusualDirectoriesTest {
     // ST-02: an imported segment has an offset too large for an index entry. Both records are found, and retention
     // continues in the other 49 logs.
     @Test
+    @Tag("slow")
     void shouldOpenASegmentWhoseOffsetsAreTooFarFromItsBase() throws IOException {
         final long far = (1L << 31) + 5;
         final int strange = 25;
@@ -127,6 +129,7 @@ class UnusualDirectoriesTest {
 
     // ST-14: readers race to load indexes and mappings during appends.
     @Test
+    @Tag("slow")
     void shouldLoadIndexesOnceForRacingReaders() throws Exception {
         try (Log log = Log.openSingleWriter(directory, SMALL)) {
             for (int i = 0; i < 60; i++) {

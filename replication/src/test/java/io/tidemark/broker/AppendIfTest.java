@@ -28,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ class AppendIfTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRejectOnlyTheCallWhoseConditionFails(@TempDir Path dir) {
         try (Cluster cluster = new Cluster(dir)) {
             Client client = cluster.start(1).client();
@@ -100,6 +102,7 @@ class AppendIfTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepRecordsDeletedOnAReplicaThatWasOffline(@TempDir Path dir) {
         try (Cluster cluster = new Cluster(dir)) {
             cluster.startAll(2);

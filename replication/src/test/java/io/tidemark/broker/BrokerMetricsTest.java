@@ -78,6 +78,7 @@ class BrokerMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportReplicaLagAndUnavailablePartitions() {
         try (Cluster cluster = start(2);
                 Client client = cluster.broker(1).client()) {

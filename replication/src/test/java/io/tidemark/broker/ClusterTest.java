@@ -8,6 +8,7 @@ import io.tidemark.image.VersionedState;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.Release;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -258,8 +259,9 @@ class ClusterTest {
     void shouldReportItsCounters() {
         cluster.startAll(1);
         try (RawClient client = new RawClient(cluster.broker(1).address())) {
-            assertEquals(
-                    cluster.broker(1).counters().keySet(), client.describe().keySet());
+            Set<String> expected = new HashSet<>(cluster.broker(1).counters().keySet());
+            expected.add(Release.COUNTER_PREFIX + Release.CURRENT);
+            assertEquals(expected, client.describe().keySet());
         }
         new Series(cluster.broker(1)::metrics).await(1, "controller.terms");
         // Brokers, moves and, for the controller, topics, drains and inboxes are watched; not the partitions.

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ class CompactedTopicTest {
     private static final byte[] VALUE = new byte[2000];
 
     @Test
+    @Tag("slow")
     void shouldKeepOnlyLiveKeysAndCopyThemToANewReplica(@TempDir Path root) {
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(3);

@@ -151,6 +151,7 @@ class CompressedRecordsTest {
     // Batches that cannot be decompressed or expand beyond the limit are rejected with a reason. Nothing is stored, and
     // the broker keeps serving.
     @Test
+    @Tag("slow")
     void shouldRejectHostileCompressedBatches() {
         try (Cluster cluster = new Cluster(root)) {
             Broker broker = cluster.start(1);

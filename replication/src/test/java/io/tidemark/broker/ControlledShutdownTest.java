@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ class ControlledShutdownTest {
     // C-06, F06: when close returns, the broker leads nothing and is in no ISR, and it restarts with intact logs. The
     // controller transfers its leaderships before it resigns.
     @Test
+    @Tag("slow")
     void shouldHandOverEverythingBeforeTheRegistrationEnds()
             throws ExecutionException, InterruptedException, TimeoutException {
         try (Cluster cluster = new Cluster(root)) {

@@ -46,7 +46,6 @@ class DataPathAllocationTest {
 
     // R=3, acks ALL: neither the leader nor a follower allocates an object per record.
     @Test
-    @Tag("sample-allocation")
     void shouldAllocateNothingForARecord() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(3);

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -165,6 +166,7 @@ class DeletionCasesTest {
     // CP-05: many freshly written topics are deleted and some are recreated immediately. All space is freed, and the
     // new topics are intact.
     @Test
+    @Tag("slow")
     void shouldFreeAllSpaceWhenManyTopicsAreDeleted() {
         cluster.start(1);
         try (Client client = Client.connect(cluster.addresses())) {

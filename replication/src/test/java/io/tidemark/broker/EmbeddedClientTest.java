@@ -83,6 +83,7 @@ class EmbeddedClientTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepOrderAndStoreOnceWhileLeadershipLeavesAndReturns() {
         cluster.startAll(2);
         cluster.broker(1).client().admin().createTopic("t", 1, 1);

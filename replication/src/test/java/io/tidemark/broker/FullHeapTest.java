@@ -35,7 +35,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A broker's host fills its heap while clients in this JVM send records and open connections. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
-@Tag("sample-full-heap")
 class FullHeapTest {
     private static final int ROUNDS =
             Integer.getInteger("tidemark.heap.rounds", Boolean.getBoolean("tidemark.long") ? 10 : 1);

@@ -66,6 +66,7 @@ class GroupCoordinationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldAddReplicasAndKeepMembersAndOffsetsWhenTheFirstBrokerDies() {
         String id = ask(join("")).memberId();
         Membership member = new Membership(id, "", ok(join(id)).group().generation());
@@ -123,6 +124,7 @@ class GroupCoordinationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldStoreAndReplicateAGroupThatExceedsTheSegmentSizeAndTheBatchLimit() {
         cluster.start(2, config -> config.segmentBytes(4096).batchBytesMax(1024));
         cluster.start(3, config -> config.segmentBytes(4096).batchBytesMax(1024));

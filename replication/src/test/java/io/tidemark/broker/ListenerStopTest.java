@@ -46,6 +46,7 @@ class ListenerStopTest extends ListenerCase {
 
     @ParameterizedTest
     @ValueSource(strings = {"listener", "client"})
+    @Tag("slow")
     void shouldFinishTheRunningHandlerAndCommitAtAClose(String closed) throws InterruptedException {
         send(0, "a", "slow", "b");
         Client own = broker.client();

@@ -75,6 +75,7 @@ class LocalMetadataTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRejectADirectoryWhoseMetadataWasInMemoryUntilItIsRebuilt() throws IOException {
         try (Broker broker = Broker.start(
                 SingleBroker.config(root).coordination("local:memory").build())) {

@@ -154,6 +154,7 @@ class LossyElectionTest {
     // By default a partition stays offline rather than lose committed records. Enabling unclean election accepts the
     // loss.
     @Test
+    @Tag("slow")
     void shouldStayOfflineUntilTheTopicIsAltered() {
         cluster.start(3);
         cluster.start(1);

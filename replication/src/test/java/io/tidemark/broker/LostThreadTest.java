@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ class LostThreadTest {
 
     // PL-02, R=3, minIsr=2: each kind of thread of the leader is interrupted. Then that broker is closed, and started.
     @Test
+    @Tag("slow")
     void shouldHandOverWhenAnyThreadOfTheLeaderEnds() throws Exception {
         try (Cluster cluster = new Cluster(root)) {
             cluster.sessionTtl(Duration.ofMinutes(10));

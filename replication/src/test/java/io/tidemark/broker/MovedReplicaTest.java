@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -111,6 +112,7 @@ class MovedReplicaTest {
     // CP-09: brokers 1 and 2 delete their logs; 3 keeps its own. A move back without a restart, and a recreated topic,
     // both start from empty logs.
     @Test
+    @Tag("slow")
     void shouldFreeTheSpaceWhenAReplicaWasMovedAway() {
         cluster.startAll(4);
         try (Client client = create(1, 2, 3)) {
@@ -139,6 +141,7 @@ class MovedReplicaTest {
 
     // CP-09: a cancelled move deletes only the added replicas and stops their fetches.
     @Test
+    @Tag("slow")
     void shouldDeleteOnlyTheNewReplicasWhenCancelled() throws IOException {
         cluster.startAll(4);
         // Blocks the move: broker 4 cannot create its log directory.

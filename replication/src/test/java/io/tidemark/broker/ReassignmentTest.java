@@ -79,6 +79,7 @@ class ReassignmentTest {
     // C-04, CP-08: one of three targets cannot create its replica. Cancelling restores the assignment, and the move can
     // be retried.
     @Test
+    @Tag("slow")
     void shouldRestoreTheReplicasWhenCancelledHalfWay()
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
         try (Cluster cluster = new Cluster(root)) {

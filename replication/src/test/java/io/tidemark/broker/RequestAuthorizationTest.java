@@ -194,6 +194,7 @@ class RequestAuthorizationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldAddOnlyPermittedTopicsAndGroupsToATransaction() {
         start(true);
         policy = (principal, right, type, name) -> type == ResourceType.TRANSACTION || name.equals("allowed");
@@ -210,6 +211,7 @@ class RequestAuthorizationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRevokeAParkedRead() throws IOException {
         start(true);
         policy = (principal, right, type, name) -> true;
@@ -228,6 +230,7 @@ class RequestAuthorizationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSendKnownCodesToVersionZero() throws IOException {
         start(true);
         Map<String, Sample> requests = everyRequest();

@@ -48,6 +48,7 @@ class SeveralLanesTest {
 
     // R=3, brokers with 1, 2 and 3 lanes: each partition commits, on whichever lane its replicas are.
     @Test
+    @Tag("slow")
     void shouldCommitOnEveryLaneOfBrokersThatDiffer() {
         startWithLanes(1, 1);
         startWithLanes(2, 2);

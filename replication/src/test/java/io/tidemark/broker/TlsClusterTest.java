@@ -74,6 +74,7 @@ class TlsClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldTellClientsWhatIsMissing() {
         DevelopmentCa ca = DevelopmentCa.create(root.resolve("tls"));
         try (Broker broker =

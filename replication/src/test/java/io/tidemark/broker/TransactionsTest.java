@@ -27,6 +27,7 @@ import java.util.Random;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,6 +74,7 @@ class TransactionsTest extends TransactionCase {
     }
 
     @Test
+    @Tag("slow")
     void shouldFindTheMarkersOfInterleavedTransactionsThatAreLongerThanARead() {
         long seed = TestSeed.get();
         Random random = new Random(seed);
@@ -204,6 +206,7 @@ class TransactionsTest extends TransactionCase {
     }
 
     @Test
+    @Tag("slow")
     void shouldListDescribeAndAbortATransaction() {
         assertEquals(List.of(), client.admin().listTransactions());
         assertEquals(List.of(), client.admin().describeInternalTopics());
@@ -239,6 +242,7 @@ class TransactionsTest extends TransactionCase {
 
     @ParameterizedTest
     @ValueSource(strings = {"missing", "out"})
+    @Tag("slow")
     void shouldNotCommitAfterAFailedSend(String topic) {
         try (Producer producer = producer("p")) {
             producer.beginTransaction();

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 class ControllerConvergenceTest {
     // CP-12, CP-13, CP-14, K-04.
     @Test
+    @Tag("slow")
     void shouldEndWhereAFreshComputationWould() {
         int[] writes = new int[1];
         int[] unknown = new int[1];

@@ -41,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that serving fetches allocates nothing in steady state. Only the connections are fakes. */
 @Tag("c2")
 @Tag("slow")
-@Tag("sample-allocation")
 class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     private static final int ROUNDS = 50_000;
     /** Any object takes at least 16 bytes. The remainder is the occasional growth of the log's indexes. */

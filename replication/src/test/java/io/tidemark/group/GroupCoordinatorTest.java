@@ -481,6 +481,7 @@ class GroupCoordinatorTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRebalanceBesideFloodsAndReturnTheirMemory() {
         restart(1 << 20);
         Membership member = stable("");

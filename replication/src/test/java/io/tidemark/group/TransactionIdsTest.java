@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The ids of one coordinator and their expiry, on a log in memory. */
@@ -86,6 +87,7 @@ final class TransactionIdsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldAgreeWithAMapThroughCollisionsCompactionAndRestarts() {
         Random random = new Random(TestSeed.get());
         hash = id -> IdIndex.hash(1, Integer.toString(id.hashCode() % 20));

@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
@@ -165,6 +166,7 @@ class MetadataJsonTest {
     }
 
     @Property(tries = 300, seed = "20261205")
+    @Tag("slow")
     void shouldReadPartitionsThatItWrote(
             @ForAll @IntRange(min = 1, max = 5) int replicas,
             @ForAll @IntRange(min = 0, max = 5) int inSync,

@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -158,6 +159,7 @@ class MetadataMigrationTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void shouldFinishAMoveAfterACrashAtEveryWrite(Fault fault) {
         for (int write = 0; write <= TARGET_WRITES; write++) {
             Side from = new Side().holding(DATA);
@@ -175,6 +177,7 @@ class MetadataMigrationTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void shouldReplaceStaleKeysWhenMovingBackDespiteACrashAtEveryWrite(Fault fault) {
         for (int write = 1; write <= TARGET_WRITES + 1; write++) {
             Side from = new Side();

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 /** Checks that advancing the high watermark allocates nothing in steady state. */
 @Tag("c2")
 @Tag("slow")
-@Tag("sample-allocation")
 class LeaderAllocationTest {
     private static final int BATCHES = 100_000;
     /** Allowance for the JVM's own allocations over the whole run. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reads of clients: nothing at or above the high watermark, and long polls that wake when it moves. */
@@ -135,6 +136,7 @@ class LaneConsumeTest extends LaneFixture {
     // CL-10, KAFKA-7104: appends, deletions and truncations race with reads. Each reply is consistent: its data lies
     // between its log start and high watermark, and only offsets outside the log are out of range.
     @Test
+    @Tag("slow")
     void shouldReplyConsistentlyWhileTheLogMovesAtBothEnds() {
         long seed = Long.getLong("tidemark.seed", 10);
         System.out.println("LaneConsumeTest seed=" + seed + "; replay with -Dtidemark.seed=" + seed);

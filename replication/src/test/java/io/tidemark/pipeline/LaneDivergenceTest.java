@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -221,6 +222,7 @@ class LaneDivergenceTest extends LaneFixture {
     // and continues fetching immediately.
     @ParameterizedTest
     @ValueSource(strings = {"1", "2", "1 1", "2 1", "1 2"})
+    @Tag("slow")
     void shouldDropRepliesOfAnotherEpoch(String leaders) {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         // Keeps the connection to broker 1 open when that does not lead the other partition any more.

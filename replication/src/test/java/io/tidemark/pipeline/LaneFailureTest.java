@@ -17,6 +17,7 @@ import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -78,6 +79,7 @@ class LaneFailureTest extends LaneFixture {
 
     // A live follower is wrongly reported dead. It fetches the idle partition again and rejoins.
     @Test
+    @Tag("slow")
     void shouldReadmitAWronglyRemovedFollowerOfAnIdlePartition() {
         int before = cluster.state(pid).partitionEpoch();
         cluster.node(1).proxy().peerDead(2, cluster.node(2).incarnation);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.UUID;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** FSYNCED topics with healthy, slow and failing disks. */
@@ -112,6 +113,7 @@ class LaneSyncTest extends LaneFixture {
 
     // One fsync per second under steady appends, for twice the lag time.
     @Test
+    @Tag("slow")
     void shouldKeepFollowersInSyncWhoseDisksAreSlow() {
         PartitionId pid = fsynced(0);
         int ticks = (int) (2 * LaneCluster.LAG_NS / 100_000_000L);

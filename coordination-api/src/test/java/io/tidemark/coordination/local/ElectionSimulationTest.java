@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -56,6 +57,7 @@ final class ElectionSimulationTest {
     // R=3 candidates; partitions, disconnects, lost and late requests, expiries, resignations, cancellations.
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void shouldKeepTermsAndFencesUnderFaults(LeaderElection.Mode mode) {
         long first = Long.getLong("tidemark.seed", 1);
         int seeds = Long.getLong("tidemark.seed") == null ? SEEDS : 1;

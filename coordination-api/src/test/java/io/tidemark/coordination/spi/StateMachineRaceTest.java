@@ -17,6 +17,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Case 59: racing threads drive the shared state machines to exactly one final state. */
@@ -79,6 +80,7 @@ final class StateMachineRaceTest {
 
     // Renewals, silence, expiry and close at once: one final state, one end, and listeners see it last and once.
     @Test
+    @Tag("slow")
     void shouldEndASessionOnce() {
         Random random = seeded("shouldEndASessionOnce");
         for (int round = 0; round < ROUNDS; round++) {

@@ -16,6 +16,7 @@ import java.security.PrivateKey;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -77,6 +78,7 @@ final class TlsMaterialTest {
 
     // The same key, from PKCS12 and from PEM.
     @Test
+    @Tag("slow")
     void shouldReadAKeyFromBothFormats() {
         PrivateKey expected = key(TlsStore.of(identity.pkcs12(), Secret.of(TestIdentity.PASSWORD)));
         assertArrayEquals(
@@ -85,6 +87,7 @@ final class TlsMaterialTest {
 
     // A key that a password protects is the same as without; a wrong password opens nothing and is not shown.
     @Test
+    @Tag("slow")
     void shouldOpenAProtectedKey() throws Exception {
         String certificate = Files.readString(identity.certificatePem());
         Path open = Files.writeString(directory.resolve("open.pem"), certificate + OPEN_KEY);
@@ -102,6 +105,7 @@ final class TlsMaterialTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldTrustAllCertificatesOfAFile() throws Exception {
         TestIdentity other = TestIdentity.create(directory, "other", "ip:127.0.0.1");
         Path bundle = directory.resolve("bundle.crt");
@@ -117,6 +121,7 @@ final class TlsMaterialTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldTellWhichFileCannotBeUsed() throws Exception {
         Path empty = Files.writeString(directory.resolve("empty.pem"), "nothing");
         assertTrue(problem(TlsConfig.ofTrust(TlsStore.of(empty))).contains("trust=PEM " + empty));
@@ -132,6 +137,7 @@ final class TlsMaterialTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldTellHowToConvertAnOldKey() throws Exception {
         String old = Files.readString(identity.bothPem()).replace("PRIVATE KEY", "EC PRIVATE KEY");
         Path file = Files.writeString(directory.resolve("old.pem"), old);

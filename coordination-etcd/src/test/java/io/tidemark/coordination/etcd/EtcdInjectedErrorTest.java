@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ class EtcdInjectedErrorTest {
     Path directory;
 
     @Test
+    @Tag("slow")
     void shouldFailVisiblyAfterAnErrorAtAnyStepAndInItsHandler() throws Exception {
         try (EtcdServer server = EtcdServer.start(directory)) {
             for (int seed = 0; seed < 3; seed++) {

@@ -14,10 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EtcdNetworkTest {
     @Test
+    @Tag("slow")
     void shouldKeepItsThreadUntilAConnectingChannelHasTerminated() throws Exception {
         EtcdNetwork network = new EtcdNetwork(CoordinationConfig.defaults(), new ClientLoop("test", fault -> {}));
         CompletableFuture<Boolean> connecting = new CompletableFuture<>();

@@ -90,6 +90,7 @@ class TxnConditionsTest {
 
     // A true conflict among many joined conditions is found, at its place, and nothing is applied.
     @Test
+    @Tag("slow")
     void shouldFindTheConflictAmongJoinedConditions() {
         create("/found/42-old");
         create("/found/42");

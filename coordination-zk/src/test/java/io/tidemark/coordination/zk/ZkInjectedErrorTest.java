@@ -48,6 +48,7 @@ class ZkInjectedErrorTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldFailVisiblyWhenAnErrorEndsZooKeepersEventThread() throws Exception {
         try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory);
                 Coordination client = Coordinations.open(

@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +84,7 @@ class BackPressureTest {
 
     /** Each request pauses its connection, and no reply tells the listener when the lane has handled it. */
     @Test
+    @Tag("slow")
     void shouldResumeProducersWithoutAcksAfterEveryPause() {
         int requests = 200;
         try (KafkaFixture cluster = start(config -> config.requestMemoryBytes(1 << 20))) {

@@ -78,6 +78,7 @@ class LeaderChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void uncommittedRecordsAreNeitherAcknowledgedNorRead() {
         start(2);
         cluster.broker(3).close();
@@ -133,6 +134,7 @@ class LeaderChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void aConsumerDetectsTheRecordsThatAnUncleanElectionLost() {
         start(1);
         cluster.client().admin().alterTopic(TOPIC, Map.of("unclean.leader.election.enable", "true"));
@@ -167,6 +169,7 @@ class LeaderChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void deletedRecordsStayDeletedUnderTheNextLeader() {
         start(1);
         int epoch = listOffset(leader, TOPIC, -1, 6).leaderEpoch();

@@ -19,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,7 @@ class ListenerErrorTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldFailTheBrokerAndLetItsClientsContinueElsewhere(@TempDir Path root) throws Exception {
         System.out.println("replay with -Dtidemark.errors.seed=" + SEED);
         FutureTask<KafkaFixture> start = new FutureTask<>(() -> KafkaFixture.start(root, 3));

@@ -69,6 +69,7 @@ class ListenerLimitsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldCloseClientsWhoseUnreadRepliesExceedTheBudget() {
         // The reply repeats the names, and is larger than the kernel's buffers.
         String[] names = new String[500];
@@ -91,6 +92,7 @@ class ListenerLimitsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldThrottleLongPollsAboveTheBudgetInsteadOfClosingThem() {
         List<KafkaSocket> sockets = new ArrayList<>();
         try (KafkaFixture cluster = KafkaFixture.start(root, 1, config -> config.memoryBytes(16 << 20))) {

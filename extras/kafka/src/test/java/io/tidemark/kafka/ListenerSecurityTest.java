@@ -246,6 +246,7 @@ class ListenerSecurityTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldIdentifyClientsByCertificateAndRejectPlaintext() throws Exception {
         DevelopmentCa ca = DevelopmentCa.create(root);
         try (KafkaFixture cluster = start(1, ca.config("broker").clientAuth(ClientAuth.REQUIRED))) {

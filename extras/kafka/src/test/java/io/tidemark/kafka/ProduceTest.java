@@ -46,6 +46,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
@@ -139,6 +140,7 @@ class ProduceTest {
     }
 
     @Test
+    @Tag("slow")
     void everyAcksSettingKeepsTheOrderAcrossLanes() {
         create(4);
         int sent = 0;
@@ -216,6 +218,7 @@ class ProduceTest {
     }
 
     @Test
+    @Tag("slow")
     void anEvictedProducerContinuesOnlyWithABatchThatCannotBeStoredAlready() {
         create(1);
         long time = System.currentTimeMillis() - 1000;

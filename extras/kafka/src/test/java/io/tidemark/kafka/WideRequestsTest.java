@@ -21,6 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ final class WideRequestsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {7, 9})
+    @Tag("slow")
     void aLargeRequestStoresEveryBatchThatFits(int version) {
         MemoryRecords[] batches = new MemoryRecords[PARTITIONS];
         Arrays.setAll(batches, i -> batch("x".repeat(i == 3 ? 17 << 20 : 900_000)));

@@ -86,6 +86,7 @@ final class TidemarkAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldExplainAFailedStart() {
         runner.withPropertyValues("tidemark.coordination=local:")
                 .run(context -> assertFailure(context, "dataDirectory is set by data.directory"));
@@ -149,6 +150,7 @@ final class TidemarkAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldOutliveABeanThatDoesNotInjectItAndKeepTheUsersKafkaAddress() {
         List<Broker> brokers = new ArrayList<>();
         List<String> events = new ArrayList<>();
@@ -199,6 +201,7 @@ final class TidemarkAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldUseTheApplicationsBeansAndWatchARemoteCluster() {
         try (Broker broker = Broker.start(config().build());
                 Client own = broker.client()) {

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.actuate.health.HealthIndicator;
@@ -143,6 +144,7 @@ final class TidemarkListenerAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldDecodeJsonAndNameAStuckRecordInTheHealth() {
         with(Billing.class).run(context -> {
             TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
@@ -169,11 +171,13 @@ final class TidemarkListenerAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSendAtOnceOutsideATransaction() {
         with(Relay.class).run(context -> awaitSeen(context, "early1", "early2"));
     }
 
     @Test
+    @Tag("slow")
     void shouldDropTheSendsOfAFailedAttemptInATransaction() {
         with(Relay.class, Transactional.class).run(context -> awaitSeen(context, "early2"));
     }
@@ -219,6 +223,7 @@ final class TidemarkListenerAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNameAMethodThatCannotBeAListener() {
         assertStartFails(with(Detached.class), "Detached.on; it must finish its work");
         assertStartFails(with(Unresolved.class), "a placeholder has no value");

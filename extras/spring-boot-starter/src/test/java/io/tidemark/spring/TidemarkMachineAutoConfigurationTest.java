@@ -138,6 +138,7 @@ final class TidemarkMachineAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldUseTheApplicationsMapperCodecAndSettings() {
         withShop().withBean(com.fasterxml.jackson.databind.ObjectMapper.class).run(context -> {
             var node = context.getBean(Service.class).node();
@@ -159,6 +160,7 @@ final class TidemarkMachineAutoConfigurationTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNeedBothTheNameAndTheBean() {
         withBroker()
                 .withBean(Shop.class)

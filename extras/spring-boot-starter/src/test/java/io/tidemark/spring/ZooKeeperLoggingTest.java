@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +55,7 @@ final class ZooKeeperLoggingTest {
 
     // This class path has no ZooKeeper back end, so the start ends after the levels are set.
     @Test
+    @Tag("slow")
     void shouldApplyOnlyToAnApplicationThatUsesZooKeeper() {
         var runner = new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(TidemarkAutoConfiguration.class))

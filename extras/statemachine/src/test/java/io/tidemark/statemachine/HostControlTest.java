@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Local reads, the status, the time, and giving up the leadership. */
@@ -90,6 +91,7 @@ class HostControlTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldReportItsStateAndLag() {
         final var waiting = start(new Counter(), builder().replicas(2));
         await("the reason", () -> waiting.status().reason().contains("too few brokers"));

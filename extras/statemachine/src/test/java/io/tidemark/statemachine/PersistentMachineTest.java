@@ -78,6 +78,7 @@ class PersistentMachineTest extends OneBroker {
     }
 
     @Test
+    @Tag("slow")
     void shouldRestoreBelowTheLogStartAndAgainAfterACrashInTheRestore() {
         final Commit old = runOnce(1);
         try (var other = start(new Counter())) {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -23,6 +24,7 @@ import picocli.CommandLine.Help.Ansi;
 /** The examples in the help, and shell completion. */
 final class HelpTest {
     @Test
+    @Tag("slow")
     void shouldShowExamplesThatParseForEveryCommand() {
         checkExamples(parser());
     }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,6 +71,7 @@ class LogBackupCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRestoreOneNamedLog() throws IOException {
         Path orders = root.resolve("STORE/orders-0");
         try (LogStore store = LogStore.open(root.resolve("STORE"), LogStoreConfig.defaults())) {

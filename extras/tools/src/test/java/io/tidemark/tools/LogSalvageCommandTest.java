@@ -32,6 +32,7 @@ class LogSalvageCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldSalvageWhatTheDryRunAnnounced() throws IOException {
         try (Log log = Log.open(root)) {
             List.of("pears", "plums", "figs").forEach(value -> log.append(value.getBytes(ISO_8859_1)));

@@ -27,6 +27,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -254,6 +255,7 @@ class LogVerifyCommandTest {
     // The checksum is valid, but the timestamp, record count, record or compressed data is not.
     @ParameterizedTest
     @EnumSource(Compression.class)
+    @Tag("slow")
     void shouldFindWrongRecordsOfEveryCodec(Compression compression) {
         BatchBuilder builder = new BatchBuilder(4096).compression(compression);
         for (int i = 0; i < 3; i++) {

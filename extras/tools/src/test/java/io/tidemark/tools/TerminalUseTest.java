@@ -72,6 +72,7 @@ final class TerminalUseTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldStoreSettingsAsPlainNumbers() {
         succeed("", "topic create units --partitions 1 --config retention.ms=7d");
         succeed("", "topic alter units --config retention.bytes=1GiB");

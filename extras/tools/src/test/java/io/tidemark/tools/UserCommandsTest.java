@@ -10,6 +10,7 @@ import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ class UserCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLogInWithAKafkaClientFile() throws IOException {
         expect(0, "added", CommandRun.withInput("ö sesame\r\n", "user", "add", "app", file));
         String text = "\uFEFF" + """

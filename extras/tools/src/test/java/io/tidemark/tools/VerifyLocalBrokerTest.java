@@ -9,12 +9,14 @@ import io.tidemark.client.Client;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The log commands accept the metadata directory of a broker with {@code local:}. */
 class VerifyLocalBrokerTest {
     @Test
+    @Tag("slow")
     void shouldAcceptTheMetadataDirectory(@TempDir Path data) {
         BrokerConfig config = BrokerConfig.builder()
                 .brokerId(1)

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code ./verify} and {@code .ci/run}, for a user who is not root, with a Maven that replays prepared results. */
 @DisabledOnOs(OS.WINDOWS)
+@Tag("slow")
 class VerifyScriptTest {
     private static final Path REPOSITORY = Path.of("../..");
     private static final String TOOLS =
@@ -76,7 +78,9 @@ class VerifyScriptTest {
         program("mvn", """
                 echo "$@" >>calls
                 mkdir -p core/target/surefire-reports
-                [ ! -f report.xml ] || { cp report.xml %1$s && touch -t 209901010000 %1$s; }
+                case "$*" in *-Pstyle* | *-Plint*) ;; *)
+                  [ ! -f report.xml ] || { cp report.xml %1$s && touch -t 209901010000 %1$s; }
+                esac
                 case "$*" in *-amd*) cat reactor && exit ;; esac
                 if [ -f failing ] && echo "$@" | grep -qf failing; then cat failure && exit "$(cat failure-status)"; fi
                 cat output
@@ -159,7 +163,7 @@ class VerifyScriptTest {
                   </testcase>
                 """);
 
-        run("./verify").assertHas(0, "tests of SampleTest: kcat is missing; Debian: get it\n", "1 skipped");
+        run("./verify", "--full").assertHas(0, "tests of SampleTest: kcat is missing; Debian: get it\n", "2 skipped");
         run("./verify", "--long").assertHas(1, "chromium is missing; install it");
         run(".ci/run").assertHas(1, "chromium is missing; install it");
     }
@@ -185,7 +189,7 @@ class VerifyScriptTest {
         Files.setLastModifiedTime(write(REPORT, PASSED), FileTime.fromMillis(1_000_000_000_000L));
         Files.delete(root.resolve("report.xml"));
 
-        run("./verify").assertHas(1, "did not run: kind=crash", "verify: 0 passed");
+        run("./verify").assertHas(1, "did not run: kind=crash");
     }
 
     @Test
@@ -199,10 +203,10 @@ class VerifyScriptTest {
         assertMatches(".* validate -Pstyle .*", calls.get(0));
         assertMatches(".* package -Plint -DskipTests .*", calls.get(1));
         assertFalse(Files.exists(compilerState), "the linters would find nothing to compile");
-        String samples = calls.get(2).replaceFirst(".*-Dtest.tags=!long & \\(!slow \\| (.*?)\\) -D.*", "$1");
-        assertTrue(calls.get(3).contains("-Dtest.tags=slow & !long & !(" + samples + ")"), calls::toString);
+        String samples = calls.get(2).replaceFirst(".*-Dtest.first.tags=!long & \\(!slow \\| (.*?)\\) -D.*", "$1");
+        assertTrue(calls.get(3).contains("-Dtest.first.tags=slow & !long & !(" + samples + ")"), calls::toString);
         assertTrue(calls.get(3).contains("-Dtidemark.host.jdk=" + root + " "), calls::toString);
-        assertFalse(calls.get(3).matches(".*(javadoc|projects|clients).skip.*"), calls::toString);
+        assertFalse(calls.get(3).matches(".*(!dist|extras.skip).*"), calls::toString);
         calls.subList(2, 4).forEach(call -> assertMatches(".* -Pcompiled .*", call));
     }
 
@@ -262,11 +266,11 @@ class VerifyScriptTest {
 
     @Test
     void shouldTestAChangedModuleWithItsDependentsAndTheReadersOfAChangedPage() throws Exception {
-        write("core/src/test/java/a/PageTest.java", "Path.of(\"../docs/page.md\")");
+        write("core/src/test/java/a/PageTest.java", "Path.of(\"../README.md\")");
         write("leaf/src/test/java/c/LeafIT.java", "");
         commitAsLinted();
         write("extras/middle/src/test/java/b/MiddleTest.java", "");
-        write("docs/page.md", "");
+        write("README.md", "");
         write("reactor", "[INFO] ---< io.tidemark:tidemark-middle >---\n[INFO] ---< io.tidemark:tidemark-leaf >---\n");
 
         run("./verify", "--changed").assertHas(0, "the tests of the other modules");

@@ -25,7 +25,6 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Invokes each of Tidemark's own benchmarks once in this JVM, at a small size. */
 class BenchmarkSmokeTest {
-    private static final String SAMPLE = "io.tidemark.jmh.ReplicationBenchmark.commitLatency";
     private static final Map<String, String> SMALL = Map.of(
             "keys",
             "1000",
@@ -70,22 +69,15 @@ class BenchmarkSmokeTest {
                 .orElse(Map.of());
     }
 
-    static Stream<String> otherBenchmarks() {
+    static Stream<String> benchmarks() {
         return entries()
                 .map(BenchmarkListEntry::getUsername)
-                .filter(name -> !name.matches(".*\\.(kafka|chronicle)\\w*") && !name.equals(SAMPLE))
+                .filter(name -> !name.matches(".*\\.(kafka|chronicle)\\w*"))
                 .distinct();
     }
 
-    @Test
-    @Tag("slow")
-    @Tag("sample-benchmark")
-    void runsOneBenchmark() throws RunnerException {
-        runs(SAMPLE);
-    }
-
     @ParameterizedTest
-    @MethodSource("otherBenchmarks")
+    @MethodSource("benchmarks")
     @Tag("slow")
     @Sampled(every = 8)
     void runs(String name) throws RunnerException {

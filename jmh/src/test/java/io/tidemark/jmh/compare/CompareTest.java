@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -107,6 +108,7 @@ class CompareTest {
     }
 
     @Test
+    @Tag("slow")
     void laterResultsReplaceRowsUnlessTheyFailedAndOtherSectionsStay() throws Exception {
         Path page = page();
         Report first = saved("machine", result("a", Row.Kind.TIME, 1.0), result("b", Row.Kind.TIME, 2.0));

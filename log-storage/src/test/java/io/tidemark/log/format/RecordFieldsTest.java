@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.memory.Buffers;
 import java.util.SplittableRandom;
 import org.agrona.MutableDirectBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The fast path must agree with the general parser on valid and corrupt records. */
@@ -20,6 +21,7 @@ class RecordFieldsTest {
     private final MutableDirectBuffer body = Buffers.wrap(new byte[20_000]);
 
     @Test
+    @Tag("slow")
     void shouldAgreeWithTheGeneralParser() {
         final RecordFields fast = new RecordFields();
         final RecordFields general = new RecordFields();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests file ages under a wall clock that jumps. */
@@ -19,6 +20,7 @@ class WallClockHistoryTest {
     // D-10: ages are never overestimated. If the clock never repeats a time, they are underestimated by at most two
     // minutes.
     @Test
+    @Tag("slow")
     void shouldNeverTakeAFileForOlderThanItIs() {
         final long seed = Long.getLong("tidemark.seed", 23);
         System.out.println("WallClockHistoryTest: seed=" + seed + "; replay with -Dtidemark.seed=" + seed);

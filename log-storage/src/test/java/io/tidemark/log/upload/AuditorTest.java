@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The pace and the verdicts of an audit and of a restore's check, in virtual time. The disk has no record. */
@@ -104,6 +105,7 @@ class AuditorTest implements Auditor.Listener {
     }
 
     @Test
+    @Tag("slow")
     void shouldDownloadAFewMegabytesADayAfterTheFirstBurst() throws IOException {
         storeObjects(400, 60 << 10);
         final Manifest manifest = publish(1, 0, 24 << 20);
@@ -139,6 +141,7 @@ class AuditorTest implements Auditor.Listener {
     }
 
     @Test
+    @Tag("slow")
     void shouldRememberACorruptBlockForTheNextRunAndForARestore() throws IOException {
         storeObjects(1_500, 100);
         memory.objects().get(entries.get(1_400).key())[50] ^= 1;

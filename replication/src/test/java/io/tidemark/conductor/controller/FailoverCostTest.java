@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Measures the coordination calls of a failover: 1,000 partitions on 5 brokers, R=3. */
@@ -127,6 +128,7 @@ class FailoverCostTest {
 
     // CO-15: 5,000 partitions at 500 writes per second. No write is repeated, and the controller keeps its term.
     @Test
+    @Tag("slow")
     void shouldMoveLeadershipsAsFastAsASlowServiceTakesWrites() {
         ControllerNode node = elect(1);
         createTopic(node, 5_000);

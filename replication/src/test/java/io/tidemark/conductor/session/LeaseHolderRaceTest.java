@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 /** The conductor starts and ends incarnations while a lane checks the lease. */
 @Tag("c2")
 @Tag("slow")
-@Tag("sample-race")
 class LeaseHolderRaceTest {
     private static final int INCARNATIONS = 300_000;
 

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 /** Concurrent reads of a partition gauge. */
 @Tag("c2")
 @Tag("slow")
-@Tag("sample-race")
 class PartitionGaugeRaceTest {
     private static final int BATCHES = 2_000_000;
     private static final int READERS = 2;

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HttpServerTest {
@@ -84,6 +85,7 @@ class HttpServerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRenderALongReplyOnlyAsFastAsItIsRead() throws IOException {
         Socket slow = open(RawHttp.request("/lines"));
         assertEquals('H', slow.getInputStream().read());

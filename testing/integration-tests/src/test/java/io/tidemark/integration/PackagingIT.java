@@ -262,7 +262,6 @@ final class PackagingIT {
     }
 
     @Test
-    @Tag("sample-packaging")
     void shouldPackageTheStartersIdeMetadata() throws IOException {
         try (ZipFile jar = new ZipFile(
                 "../../extras/spring-boot-starter/target/tidemark-spring-boot-starter-" + VERSION + ".jar")) {
@@ -318,7 +317,6 @@ final class PackagingIT {
     }
 
     @Test
-    @Tag("sample-packaging")
     void shouldRunTheCliOutsideTheCheckout() throws Exception {
         String version = run(List.of(cli.toString(), "--version"));
 
@@ -348,7 +346,6 @@ final class PackagingIT {
     }
 
     @Test
-    @Tag("sample-packaging")
     void shouldKeepNettyNamesOutOfTheReplicationJar() throws IOException {
         try (ZipFile jar = jar("replication", "")) {
             List<String> clashes = jar.stream()
@@ -382,7 +379,6 @@ final class PackagingIT {
         "log-storage, io/tidemark/log/io/fake/FaultyFileSystem.class",
         "replication, io/tidemark/security/internal/DevelopmentCa.class"
     })
-    @Tag("sample-packaging")
     void shouldKeepFixturesOutOfTheLibraryJar(String module, String fixture) throws IOException {
         Pattern testSupport = Pattern.compile("io/tidemark/(log/io/fake|fixture/)|DevelopmentCa|org/bouncycastle");
         try (ZipFile library = jar(module, "");
@@ -401,7 +397,6 @@ final class PackagingIT {
     }
 
     @Test
-    @Tag("sample-packaging")
     void shouldRelocateKafkaAndKeepItsNotice() throws IOException {
         Path lib = cli.toRealPath().resolveSibling("../lib");
         try (ZipFile jar = new ZipFile(

@@ -61,7 +61,6 @@ final class ReadmeIT {
     }
 
     @Test
-    @Tag("sample-readme")
     void shouldRunTheReadme() throws Exception {
         // The demo's figures differ from run to run, and so do the brokers that it names.
         String page = DEMO_OUTPUT

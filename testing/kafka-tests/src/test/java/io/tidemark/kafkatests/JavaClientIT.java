@@ -66,7 +66,6 @@ class JavaClientIT {
     }
 
     @Test
-    @Tag("sample-kafka-client")
     void nativeAndKafkaClientsReadEachOthersKeysHeadersAndTimestamps() throws Exception {
         CLUSTER.client().admin().createTopic("mixed", 5, 3);
         long time = System.currentTimeMillis() - 10_000;
@@ -161,7 +160,6 @@ class JavaClientIT {
     }
 
     @Test
-    @Tag("sample-kafka-client")
     void recordsAndOffsetsAreCommittedTogetherAndAnOlderProducerIsFenced() throws Exception {
         CLUSTER.client().admin().createTopic("bills", 3, 3);
         var partition = new TopicPartition("bills", 0);

@@ -41,7 +41,6 @@ class KcatIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-    @Tag("sample-kcat")
     void writesAndReadsEveryCodec(String codec) throws Exception {
         CLUSTER.client().admin().createTopic(codec, 1, 3);
         kcat(CLUSTER, "-P -t " + codec + " -X compression.codec=" + codec, values(0, 300))

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 class MutantTest {
     private static final List<String> SAMPLE = List.of(
             "acknowledge-before-commit",
+            "high-watermark-over-stored-isr-only",
             "elect-after-loss",
             "clean-marker-without-a-flush",
             "group-reply-before-commit",

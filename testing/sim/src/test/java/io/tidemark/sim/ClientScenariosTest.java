@@ -5,6 +5,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.retention.LogFacts;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -17,6 +18,7 @@ final class ClientScenariosTest {
     // RP-14: the leader dies after everything was read. The oracle checks the visible end offset in every step.
     @Test
     @Setup(minIsr = 1)
+    @Tag("slow")
     void shouldNotLowerTheVisibleEndOffsetAfterAnElection(Scenario scenario) {
         SimBroker a = scenario.leader();
         SimBroker b = scenario.replica(0, a);

@@ -9,6 +9,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -71,6 +72,7 @@ final class CorruptionScenariosTest {
     // I-12: the process and the controller die before the mark has reached the coordination store.
     @Test
     @Setup(partitions = 2, minIsr = 1)
+    @Tag("slow")
     void shouldMarkALogThatFailedJustBeforeACrash(Scenario scenario) {
         SimBroker a = scenario.leader();
         SimBroker b = scenario.replica(0, a);
@@ -95,6 +97,7 @@ final class CorruptionScenariosTest {
     // the election of the corrupt log would drop the intact replicas from the ISR.
     @Test
     @Setup(minIsr = 1, fsynced = true)
+    @Tag("slow")
     void shouldNotElectALogThatRecoveryHasFoundCorrupt(Scenario scenario) {
         SimBroker a = scenario.leader();
         SimBroker b = scenario.replica(0, a);
@@ -122,6 +125,7 @@ final class CorruptionScenariosTest {
     // operator's unclean election.
     @Test
     @Setup(minIsr = 1, fsynced = true)
+    @Tag("slow")
     void shouldRequireAnUncleanElectionWhenTheLastCompleteReplicaIsCorrupt(Scenario scenario) {
         SimBroker a = scenario.leader();
         SimBroker b = scenario.replica(0, a);

@@ -4,6 +4,7 @@ import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -26,6 +27,7 @@ final class FullDiskScenariosTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldStopMovingLeadershipWhenAllDisksAreFull() {
         for (int minIsr = 1; minIsr <= 3; minIsr++) {
             try (Scenario scenario = new Scenario(3, 3, minIsr)) {

@@ -6,6 +6,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -15,6 +16,7 @@ final class IsrScenariosTest {
     // RP-03: C lacks committed records, and the new leader's high watermark is stale.
     @Test
     @Setup(minIsr = 1)
+    @Tag("slow")
     void shouldKeepAFollowerOutOfTheIsrUntilItHasAllCommittedRecords(Scenario scenario) {
         SimBroker a = scenario.leader();
         SimBroker b = scenario.replica(0, a);
@@ -92,6 +94,7 @@ final class IsrScenariosTest {
 
     // the leader's lane blocks on its disk for a minute while its session stays alive.
     @Test
+    @Tag("slow")
     void shouldResignWhenALaneStalls(Scenario scenario) {
         SimBroker a = scenario.leader();
         scenario.commit(3);

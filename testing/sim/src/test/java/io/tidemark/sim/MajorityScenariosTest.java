@@ -4,6 +4,7 @@ import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.MajorityScenarios.allowMajority;
 import static io.tidemark.sim.MajorityScenarios.powerOffAll;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -13,6 +14,7 @@ final class MajorityScenariosTest {
     // RP-28: each broker is missing once, so later rounds start from an ISR of two.
     @Test
     @Setup(fsynced = true)
+    @Tag("slow")
     void shouldServeEveryRecordWithAnyMajority(Scenario scenario) {
         allowMajority(scenario);
         for (SimBroker missing : scenario.cluster.brokers()) {

@@ -8,6 +8,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -65,6 +66,7 @@ final class OutageScenariosTest {
 
     // RP-23, DLedger #325: the returning follower rejoins the ISR without causing an election.
     @Test
+    @Tag("slow")
     void shouldReadmitAFollowerAfterALongAbsence(Scenario scenario) {
         SimBroker follower = scenario.replica(0, scenario.leader());
         scenario.commit(3);

@@ -2,6 +2,7 @@ package io.tidemark.sim;
 
 import static io.tidemark.sim.Checks.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -30,6 +31,7 @@ final class PowerScenariosTest {
     // says FSYNCED.
     @Test
     @Setup(fsynced = true)
+    @Tag("slow")
     void shouldKeepEarlierRecordsAfterATopicBecomesFsynced(Scenario scenario) {
         for (int round = 0; round < 3; round++) {
             scenario.alter("durability", "REPLICATED");

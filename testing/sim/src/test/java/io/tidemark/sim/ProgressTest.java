@@ -4,6 +4,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -15,6 +16,7 @@ final class ProgressTest {
 
     // The follower needs about five simulated minutes, in which nothing is committed.
     @Test
+    @Tag("slow")
     void shouldConvergeWhenAFollowerCopiesForLongerThanTheBound(Scenario scenario) {
         SimBroker follower = laggingFollower(scenario, 16);
         scenario.heal(follower);

@@ -6,6 +6,7 @@ import static io.tidemark.sim.RestoreScenarios.rollBack;
 import static io.tidemark.sim.RestoreScenarios.rollBackAfter;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -35,6 +36,7 @@ final class RestoreScenariosTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRejectAnOlderStoreAmongOtherFaults() {
         for (long seed = 1; seed <= 2; seed++) {
             assertNull(

@@ -64,7 +64,6 @@ class EmbeddedEnsembleTest {
 
     // Members 1 and 2 have the write. Member 2 is wiped, and would form a majority with member 3, which lacks it.
     @Test
-    @Tag("sample-ensemble")
     void shouldNotLetAWipedMemberRollBackAWrite() throws IOException {
         try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
             List.of(3, 1, 2).forEach(ensemble::start);

@@ -15,6 +15,7 @@ import org.apache.zookeeper.server.Request;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.txn.SetDataTxn;
 import org.apache.zookeeper.txn.TxnHeader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,6 +48,7 @@ class MemberDirectoryTest {
 
     // The first append makes the file 64 MiB long, which must not count as a full log.
     @Test
+    @Tag("slow")
     void shouldAskForASnapshotOnlyWhenTheLogIsFull() throws IOException {
         ZKDatabase database = new MemberDirectory(root, 3).newDatabase();
         SetDataTxn mebibyte = new SetDataTxn("/key", new byte[1024 * 1024], 1);

@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class AclHandlerTest {
     @Test
+    @Tag("slow")
     void shouldBoundAListing() {
         List<AccessRule> many = IntStream.rangeClosed(0, AclHandler.ACLS_MAX)
                 .mapToObj(i -> new AccessRule("user" + i, Set.of(Right.READ), ResourceType.TOPIC, "orders", false))

@@ -15,7 +15,6 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /** Requests that a real server refuses. It runs first, so that the server warms up during the tests that need none. */
 @Tag("slow")
-@Tag("sample-s3")
 class RefusedRequestsTest {
     private final SeaweedFs server = SeaweedFs.shared();
 

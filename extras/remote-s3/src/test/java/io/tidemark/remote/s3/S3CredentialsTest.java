@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Properties;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -157,6 +158,7 @@ class S3CredentialsTest {
         "credential_process = echo LEAKED, process",
         "aws_secret_access_key LEAKED, line 2"
     })
+    @Tag("slow")
     void shouldExplainAProfileThatItCannotUse(String line, String text) throws IOException {
         Files.writeString(directory.resolve("config"), "[default]\n" + line + "\n");
 

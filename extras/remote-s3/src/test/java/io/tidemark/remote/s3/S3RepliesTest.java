@@ -144,6 +144,7 @@ class S3RepliesTest {
         "429, '', THROTTLED, limits the rate",
         "503, SlowDown, THROTTLED, 'status=503, code=SlowDown'"
     })
+    @Tag("slow")
     void shouldExplainAnErrorAfterOneRequest(int status, String code, Kind kind, String text) {
         server.failWith(status, code);
 

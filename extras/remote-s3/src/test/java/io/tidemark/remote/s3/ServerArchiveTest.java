@@ -44,7 +44,6 @@ class ServerArchiveTest {
     }
 
     @Test
-    @Tag("sample-s3")
     void shouldArchiveInSeaweedFs() throws Exception {
         uploadRestoreAndFence(SeaweedFs.shared().newLocation().toString());
     }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,6 +41,7 @@ class ApiSignaturesTest {
             interface A {}                       | interface A { void m(); }                 | new and abstract: m
             interface A {}                       | interface A extends Runnable {}           | new and abstract: run
             """)
+    @Tag("slow")
     void shouldDetectABreak(String before, String after, String expected) throws Exception {
         List<String> breaks = compile(before).breaksIn(compile(after));
         assertTrue(breaks.stream().anyMatch(found -> found.startsWith(expected)), breaks::toString);
@@ -53,6 +55,7 @@ class ApiSignaturesTest {
             record A(int a) {}                | record A(int a, int b) { public A(int a) { this(a, 0); } }
             enum A { X }                      | enum A { X, Y }
             """)
+    @Tag("slow")
     void shouldAcceptACompatibleChange(String before, String after) throws Exception {
         assertEquals(List.of(), compile(before).breaksIn(compile(after)));
     }

@@ -88,6 +88,7 @@ final class GuideExamplesTest {
             String address = "broker7:9092";    | bad.md:3 would use "broker7:9092"
             BrokerConfig.builder().port(9094);  | bad.md:3 would use port(9094)
             """)
+    @Tag("slow")
     void shouldReportThePageAndLineOfAWrongExample(String code, String expected) {
         String message = failureOf(code.startsWith("class") ? code : "int first = 1;\n" + code, DEADLINE);
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ class HostTrackerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldHoldAWholeWindowOfFailuresAcrossTheEndOfTheRing() {
         SendLedger ledger = new SendLedger(3 * Sender.WINDOW, 1, 1);
         HostTracker tracker = new HostTracker(HostChannel.create(directory, 1), ledger, 0);

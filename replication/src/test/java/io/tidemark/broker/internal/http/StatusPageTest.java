@@ -38,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The page in headless Chromium, with the real server and JSON, for generated metadata of 2,000 partitions. */
 @Tag("slow")
-@Tag("sample-browser")
 class StatusPageTest {
     private static final int PARTITIONS = 2000;
     private static final UUID COMPACTED = new UUID(2, 2);

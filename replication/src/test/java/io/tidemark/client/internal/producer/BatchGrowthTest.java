@@ -194,6 +194,7 @@ class BatchGrowthTest {
 
     @ParameterizedTest
     @CsvSource({"1000, 32768, 2000000", "100, 1024, 500000", "100, 128, 200000"})
+    @Tag("slow")
     void shouldFillBatchesAndShareEvenlyUnderABacklog(int partitions, int bufferKib, int count) {
         pool = pool(bufferKib, true);
         Flood flood = new Flood(partitions);

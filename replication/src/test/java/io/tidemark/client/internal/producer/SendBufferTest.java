@@ -155,6 +155,7 @@ class SendBufferTest {
 
     @Test
     @Tag("both-modes")
+    @Tag("slow")
     void shouldStoreEveryKindOfBufferByEveryOverload() {
         System.out.println("seed=" + SEED);
         Producer real = client.producer();
@@ -233,6 +234,7 @@ class SendBufferTest {
 
     @Test
     @Tag("both-modes")
+    @Tag("slow")
     void shouldAllocateNothingPerRecordOnEitherThread() {
         Producer producer = client.producer(ProducerConfig.builder()
                 .linger(Duration.ofMinutes(1))
