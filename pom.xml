@@ -977,6 +977,8 @@
                     <root>${test.watchdog}/java</root>
                   </compileSourceRoots>
                   <testIncludes>${lint.files}</testIncludes>
+                  <!-- Those of the tests, which repeat those of the main sources. -->
+                  <testExcludes>io/**/package-info.java</testExcludes>
                   <outputDirectory>${project.build.directory}/error-prone</outputDirectory>
                   <compilerArgs combine.children="append">
                     <arg>-Xplugin:ErrorProne ${errorprone.args}</arg>
