@@ -12,7 +12,7 @@
   <name>Tidemark replication</name>
   <description>Brokers, replication, the control plane and the clients</description>
   <properties>
-    <test.forks>3</test.forks>
+    <test.forks>4</test.forks>
     <test.separate.tags>c2 | flag</test.separate.tags>
     <test.c2.phase>test</test.c2.phase>
     <test.flag.phase>test</test.flag.phase>

@@ -15,6 +15,7 @@ import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,6 +117,7 @@ class BackupFaultsTest {
     // The writer acts between any two calls that the backup makes on the log's files.
     @ParameterizedTest
     @EnumSource
+    @Sampled
     void shouldCopyOneStateOfAChangingLog(Change change) throws IOException {
         final Path source = root.resolve("source");
         final Path backup = root.resolve("backup");
@@ -181,6 +183,7 @@ class BackupFaultsTest {
 
     @ParameterizedTest
     @EnumSource
+    @Sampled
     void shouldSurviveAKillAndAPowerFailureAtAnyStep(Change change) throws IOException {
         final Path source = root.resolve("source");
         final Path previous = root.resolve("previous");

@@ -16,6 +16,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -58,6 +59,7 @@ class CompactionTest {
     @EnumSource(Compression.class)
     @Tag("slow")
     @Tag("windows-long")
+    @Sampled(every = 2)
     void shouldMatchModelWithSmallKeyMap(Compression compression) {
         final SplittableRandom random = new SplittableRandom(compression.label().hashCode());
         table.builder.compression(compression);

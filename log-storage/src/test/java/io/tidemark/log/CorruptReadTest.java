@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.SmallLog.Stored;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -184,6 +185,7 @@ class CorruptReadTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("slow")
+    @Sampled
     void shouldNoticeAChangedHeader(boolean isCompacted) throws IOException {
         write(isCompacted, 0);
         final SplittableRandom random = new SplittableRandom(SEED);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compressed batches in a JVM whose heap is smaller than their records. */
 @Tag("slow")
+@Tag("long")
 class DecompressedMemoryTest {
     private static final int HUGE = Compression.DECOMPRESSED_BYTES_MAX - 200;
     private static final LogConfig CONFIG = LogConfig.builder()

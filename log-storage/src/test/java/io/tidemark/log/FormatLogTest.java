@@ -93,6 +93,7 @@ class FormatLogTest {
     // At each step the process is killed, or the power fails. The next process recovers the log, and is killed too.
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldReadWhatACrashLeftAtEachStep() throws IOException {
         final FaultyFileSystem whole = new FaultyFileSystem(seed);
         new CrashScript(directory.resolve("whole"), whole, CONFIG).run(FormatLogTest::everything);

@@ -222,6 +222,7 @@ class FullDiskCompactionTest {
     }
 
     @Test
+    @Tag("long")
     void shouldSplitASegmentFromALargerDisk() {
         inherit(1 << 30, () -> {
             putAll(ALL * 45 / 100);
@@ -233,6 +234,7 @@ class FullDiskCompactionTest {
     }
 
     @Test
+    @Tag("long")
     void shouldOpenACopyOfALogWhoseSegmentWasSplit() throws IOException {
         store.close();
         disk.resize(1L << 40);

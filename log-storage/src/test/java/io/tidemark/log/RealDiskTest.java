@@ -72,6 +72,7 @@ class RealDiskTest {
     }
 
     @Test
+    @Tag("long")
     void shouldConsumeOnADiskThatAnotherProgramFills() throws IOException, InterruptedException {
         final Path mount = Files.createDirectory(root.resolve("small"));
         try (ForkedJvm jvm = ForkedJvm.start(mountOrSkip(mount), root, FullDiskMain.class, List.of(mount.toString()))) {

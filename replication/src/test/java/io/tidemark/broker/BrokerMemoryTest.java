@@ -51,6 +51,7 @@ class BrokerMemoryTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldRejectPartitionsAboveTheBudgetButOpenExistingOnes() {
         try (Broker broker = start(64, TimestampType.CREATE_TIME)) {
             Series metrics = new Series(broker::metrics);

@@ -17,6 +17,7 @@ import io.tidemark.security.ClientAuth;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -159,6 +160,7 @@ class RequestAuthorizationTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Tag("slow")
+    @Sampled
     void shouldAcceptTheRolesOfBrokersOnlyFromBrokers(boolean hasAuthorizer) {
         start(hasAuthorizer);
         policy = (principal, right, type, name) -> true;

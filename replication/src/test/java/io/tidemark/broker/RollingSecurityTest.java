@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Follows "Securing a running cluster" in docs/operations/security.md while records are being produced. */
 @Timeout(300)
 @Tag("slow")
+@Tag("long")
 class RollingSecurityTest {
     private static final int BROKERS = 3;
     private static final int PARTITIONS = 4;

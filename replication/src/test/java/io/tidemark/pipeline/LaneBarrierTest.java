@@ -76,6 +76,7 @@ class LaneBarrierTest extends LaneFixture {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldSpreadTheRoundsOfManyPartitionsOverReplies() {
         List<PartitionId> pids = IntStream.range(0, 260)
                 .mapToObj(i -> cluster.create(i, 2, 1, 2))

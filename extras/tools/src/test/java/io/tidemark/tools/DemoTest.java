@@ -52,6 +52,7 @@ class DemoTest {
     // EmbeddedDemoTest and ReadmeIT kill a leader on ZooKeeper.
     @ParameterizedTest
     @MethodSource("kills")
+    @Tag("long")
     void shouldAccountForEveryRecordWhateverIsKilled(String kill, String coordination, boolean swap)
             throws IOException {
         Path json = root.resolve("result.json");

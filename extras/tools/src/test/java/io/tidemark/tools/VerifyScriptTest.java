@@ -203,7 +203,7 @@ class VerifyScriptTest {
         assertMatches(".* validate -Pstyle .*", calls.get(0));
         assertMatches(".* package -Plint -DskipTests .*", calls.get(1));
         assertFalse(Files.exists(compilerState), "the linters would find nothing to compile");
-        String samples = calls.get(2).replaceFirst(".*-Dtest.first.tags=!long & \\(!slow \\| (.*?)\\) -D.*", "$1");
+        String samples = calls.get(2).replaceFirst(".*-Dtest.first.tags=!long & \\(!slow \\| (.*?)\\) -.*", "$1");
         assertTrue(calls.get(3).contains("-Dtest.first.tags=slow & !long & !(" + samples + ")"), calls::toString);
         assertTrue(calls.get(3).contains("-Dtidemark.host.jdk=" + root + " "), calls::toString);
         assertFalse(calls.get(3).matches(".*(!dist|extras.skip).*"), calls::toString);

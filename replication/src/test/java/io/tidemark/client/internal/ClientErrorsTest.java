@@ -248,6 +248,7 @@ class ClientErrorsTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldSendFlushAndPollCorrectlyWhereverTheStackOverflows() throws Exception {
         final String topic = topic();
         final int max = 50_000;

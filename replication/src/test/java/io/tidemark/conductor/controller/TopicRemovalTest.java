@@ -132,6 +132,7 @@ class TopicRemovalTest {
     // say so.
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldDeleteTenThousandPartitions() {
         try (World world = new World()) {
             UUID old = create(world, 10_000);

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @EnabledOnOs(OS.LINUX)
+@Tag("long")
 final class KubernetesIT {
     private static final Pattern EXEC = Pattern.compile("kubectl exec (?:-i )?tidemark-(\\d) -- ");
 

@@ -325,6 +325,7 @@ final class PackagingIT {
     }
 
     @Test
+    @Tag("long")
     void shouldRunTheDemoOutsideTheCheckout() throws Exception {
         run(List.of(cli.toString(), "demo", "--coordination", "local", "--records", "1000", "--kill", "none"));
     }

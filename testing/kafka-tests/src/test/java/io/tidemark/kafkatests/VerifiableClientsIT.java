@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** The clients of Kafka's system tests while brokers are killed. */
 @Tag("slow")
+@Tag("long")
 class VerifiableClientsIT extends BrokerProcessesCase {
     private static final String TOPIC = "numbers";
     private static final String GROUP = "verifiers";

@@ -19,6 +19,7 @@ import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.ObjectStoreException;
 import io.tidemark.log.io.ObjectStoreException.Kind;
 import io.tidemark.remote.s3.host.Zeros;
+import io.tidemark.watchdog.Sampled;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -329,6 +330,7 @@ class S3RepliesTest {
     @ParameterizedTest
     @CsvSource({"upload, true", "reply, true", "download, true", "upload, false", "download, false"})
     @Tag("slow")
+    @Sampled
     void shouldEndABlockedCallOnAnInterruptOrAClose(String phase, boolean interrupts) throws IOException {
         store = owner;
         final Executable call = stalledIn(phase);

@@ -65,6 +65,7 @@ class EmbeddedMoveTest {
 
     // The new brokers have a quorum as soon as broker 1 starts its member, long before the metadata arrives.
     @Test
+    @Tag("long")
     void shouldGrowALocalBrokerIntoThreeHostsAsTheGuideSays() throws IOException, InterruptedException {
         startCluster("local:", 1);
         Broker single = brokers.get(1);

@@ -106,6 +106,7 @@ class LiveMoveTest {
     }
 
     @Test
+    @Tag("long")
     void shouldAbortAndThenCopyWhatChangedInBetween() {
         startCluster(1, etcd);
         try (Client client = brokers.get(1).client()) {

@@ -63,6 +63,7 @@ class ReassignmentPlanTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldGiveNewBrokersTheirShareOfEachOfManyTopics() {
         List<List<Integer>> before = roundRobin(1000, 6);
         List<TopicDescription> topics =

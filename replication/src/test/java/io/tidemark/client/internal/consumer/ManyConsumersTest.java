@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** More reads wait at a real broker than it accepts on one connection. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
+@Tag("long")
 class ManyConsumersTest {
     @Test
     void shouldServeOtherRequestsWhileTenThousandReadsWait(@TempDir Path directory) {
