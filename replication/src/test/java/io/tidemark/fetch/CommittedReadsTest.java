@@ -197,6 +197,7 @@ class CommittedReadsTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldFollowALongTransactionAcrossManyAbortedOnesOnce() {
         Partition partition = new Partition(DEFAULT_BUDGET);
         for (int i = 1; i <= 150_000; i++) {
@@ -216,6 +217,7 @@ class CommittedReadsTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldShareTheCacheAmongPartitionsAndReaders() {
         Partition large = new Partition(DEFAULT_BUDGET).interleave(5000, 12, 4, true);
         List<Reader> readers = new ArrayList<>();

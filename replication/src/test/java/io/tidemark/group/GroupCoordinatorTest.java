@@ -369,6 +369,7 @@ class GroupCoordinatorTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldAdmitOtherGroupsDuringAFloodAndSimilarOnesAnHourLater() {
         Random random = new Random(1);
         List<IntFunction<String>> floods = List.of(

@@ -105,6 +105,7 @@ class LaneBadPartitionsTest extends LaneFixture {
     // and 9 is removed during a fetch. The other 97 keep their ISRs and commit promptly; 7 recovers.
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldServeNinetySevenPartitionsBesideThreeBadOnes() throws IOException {
         FaultyFileSystem disk = new FaultyFileSystem();
         LogConfig small =

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Name resolution, in a child JVM whose hosts file replaces DNS. */
 @Tag("slow")
+@Tag("long")
 class EtcdHostNameTest {
     @TempDir
     Path directory;

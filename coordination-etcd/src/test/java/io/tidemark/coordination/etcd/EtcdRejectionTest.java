@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three real members with TLS, client certificates and users. etcd reads its certificate for each handshake. */
 @Tag("slow")
+@Tag("long")
 class EtcdRejectionTest extends RejectionContract {
     private static final int MEMBERS = 3;
     private static final String USER = "member";

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three real servers with TLS and client certificates, and clients of the digest scheme. */
 @Tag("slow")
+@Tag("long")
 class ZkRejectionTest extends RejectionContract {
     private static final boolean LONG = Boolean.getBoolean("tidemark.long");
     private static final String ADDRESS = "ip:127.0.0.1";

@@ -119,6 +119,7 @@ class DemoTest {
     }
 
     @Test
+    @Tag("long")
     void shouldRecoverInOneProcessAfterAllBrokersAreKilled() {
         CommandRun run = CommandRun.of(
                 "demo",

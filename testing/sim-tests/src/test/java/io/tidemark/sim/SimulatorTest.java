@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SimulatorTest {
     /** The number of runs that must count towards coverage. */
     private static final int SEEDS =
-            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 10);
+            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 8);
 
     /** The number of runs that reach every listed rare state together. */
     private static final int SEEDS_FOR_RARE_STATES = 150;
@@ -41,7 +41,7 @@ class SimulatorTest {
 
     @Test
     void shouldKeepEveryPromiseOnWindows() {
-        String seeds = System.getProperty("tidemark.sim.windows", Boolean.getBoolean("tidemark.long") ? "100" : "2");
+        String seeds = System.getProperty("tidemark.sim.windows", Boolean.getBoolean("tidemark.long") ? "100" : "1");
 
         assertEquals(0, Simulate.run("--windows", "--seed", "1", "--seeds", seeds));
     }
@@ -61,7 +61,7 @@ class SimulatorTest {
                         0,
                         seeds.length
                                 - Integer.getInteger(
-                                        "tidemark.sim.past", Boolean.getBoolean("tidemark.long") ? seeds.length : 3)));
+                                        "tidemark.sim.past", Boolean.getBoolean("tidemark.long") ? seeds.length : 2)));
     }
 
     @ParameterizedTest

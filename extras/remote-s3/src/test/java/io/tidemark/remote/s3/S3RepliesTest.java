@@ -319,6 +319,7 @@ class S3RepliesTest {
     @ParameterizedTest
     @ValueSource(strings = {"upload", "reply", "download"})
     @Tag("slow")
+    @Sampled
     void shouldEndACallThatMakesNoProgress(String phase) throws IOException {
         store = owner.singleAttempts(() -> Duration.ofMillis(300));
 

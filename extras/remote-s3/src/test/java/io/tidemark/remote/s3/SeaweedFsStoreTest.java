@@ -95,6 +95,7 @@ class SeaweedFsStoreTest extends ObjectStoreContract {
     /** The program also has its credentials in the environment, and ends only if the store's threads are daemons. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
+    @Tag("long")
     void shouldStreamMoreThanTheHeapOnTheModulePath(@TempDir Path directory) throws Exception {
         final String library = ".*(awssdk|httpcomponents|reactive-streams|slf4j-api|agrona|jspecify).*\\.jar"
                 + "|.*(log-storage|remote-s3).target.classes|.*tidemark-log-storage-[\\d.]+(-SNAPSHOT)?\\.jar";

@@ -135,6 +135,7 @@ class LiveMoveTest {
     }
 
     @Test
+    @Tag("long")
     void shouldUseOnlyTheCredentialsThatWereGivenForTheTarget() throws IOException {
         startCluster(1, etcd);
         Path credentials = Files.writeString(root.resolve("user"), "user=a\npassword=first\n");

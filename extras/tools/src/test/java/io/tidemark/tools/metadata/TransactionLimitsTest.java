@@ -93,6 +93,7 @@ class TransactionLimitsTest {
     }
 
     @Test
+    @Tag("long")
     void shouldFitTheLowerLimitsOfEtcd() throws Exception {
         try (var servers = new CoordinationServers(root, "--max-txn-ops=16", "--max-request-bytes=20000")) {
             checkLowerLimits(servers.etcd("/moved"));
