@@ -14,6 +14,7 @@ class DrillTest {
     // C-08: leadership moves long before a dead broker's session expires, even if it was the controller, with a number
     // of coordination requests proportional to the changes.
     @Test
+    @Tag("long")
     void shouldMoveThePartitionsOfADeadBrokerInOnePass() {
         int partitions = Boolean.getBoolean("tidemark.long") ? 1000 : 330;
 

@@ -92,6 +92,7 @@ final class ReadmeIT {
     }
 
     @Test
+    @Tag("long")
     void shouldRunTheTutorial() throws Exception {
         String page = withFreePorts(Files.readString(ROOT.resolve("docs/tutorial.md")));
 

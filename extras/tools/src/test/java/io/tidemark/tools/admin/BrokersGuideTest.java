@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/operations/brokers.md. The brokers run in this JVM. */
 @Tag("slow")
+@Tag("long")
 class BrokersGuideTest {
     private static final int PARTITIONS = 4;
 
