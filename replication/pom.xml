@@ -299,27 +299,21 @@
             <id>sbe</id>
             <phase>generate-sources</phase>
             <goals>
-              <goal>java</goal>
+              <goal>exec</goal>
             </goals>
             <configuration>
-              <mainClass>uk.co.real_logic.sbe.SbeTool</mainClass>
-              <includeProjectDependencies>false</includeProjectDependencies>
+              <!-- A JVM of its own, because the modules of a parallel build share Maven's system properties. -->
+              <executable>${java.home}/bin/java</executable>
               <includePluginDependencies>true</includePluginDependencies>
-              <systemProperties>
-                <systemProperty>
-                  <key>sbe.output.dir</key>
-                  <value>${project.build.directory}/generated-sources/sbe</value>
-                </systemProperty>
-                <systemProperty>
-                  <key>sbe.validation.stop.on.error</key>
-                  <value>true</value>
-                </systemProperty>
-                <systemProperty>
-                  <key>sbe.java.generate.interfaces</key>
-                  <value>true</value>
-                </systemProperty>
-              </systemProperties>
               <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED</argument>
+                <argument>-Dsbe.output.dir=${project.build.directory}/generated-sources/sbe</argument>
+                <argument>-Dsbe.validation.stop.on.error=true</argument>
+                <argument>-Dsbe.java.generate.interfaces=true</argument>
+                <argument>-classpath</argument>
+                <classpath/>
+                <argument>uk.co.real_logic.sbe.SbeTool</argument>
                 <argument>${project.basedir}/src/main/resources/tidemark-wire.xml</argument>
               </arguments>
               <sourceRoot>${project.build.directory}/generated-sources/sbe</sourceRoot>
