@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 /** Kills a host that keeps its state in SQLite while it applies, commits and writes snapshots. */
 @Timeout(600)
 @Tag("slow")
+@Tag("long")
 final class StoredInventoryTest {
     private static final long SEED = Long.getLong("tidemark.seed", 1);
     private static final int KILLS = Boolean.getBoolean("tidemark.long") ? 40 : 3;

@@ -278,6 +278,7 @@ class FullDiskCompactionTest {
     }
 
     @Test
+    @Tag("long")
     void shouldCompactAroundASegmentThatCannotBeCopiedAndSayWhatItNeeds() {
         inherit(1 << 30, () -> {
             putAll(ALL * 70 / 100);

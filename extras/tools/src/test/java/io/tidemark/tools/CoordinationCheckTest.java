@@ -64,6 +64,7 @@ class CoordinationCheckTest {
 
     // Also checks that a second user is denied access and leaves no nodes.
     @Test
+    @Tag("long")
     void shouldCheckZooKeeperAndLeaveNothing() throws Exception {
         Path alice = Files.writeString(root.resolve("alice"), "user=alice\npassword=known-to-alice\n");
         Path bob = Files.writeString(root.resolve("bob"), "user=bob\npassword=known-to-bob\n");

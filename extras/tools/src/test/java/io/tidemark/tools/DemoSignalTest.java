@@ -43,6 +43,7 @@ class DemoSignalTest {
 
     // Interrupts the demo while it is sending and has child processes.
     @Test
+    @Tag("long")
     void shouldLeaveNothingAfterCtrlC() throws Exception {
         ChildProcess running = startDemo();
 

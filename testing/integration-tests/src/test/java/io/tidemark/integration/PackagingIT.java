@@ -158,6 +158,7 @@ final class PackagingIT {
     }
 
     @Test
+    @Tag("long")
     void shouldEndSpringBootOnSigtermWhileItWaitsForOtherHosts() {
         String ensemble = Stream.generate(() -> "127.0.0.1:" + FreePorts.range(3))
                 .limit(3)
@@ -288,6 +289,7 @@ final class PackagingIT {
 
     /** The JVM warns only about the first caller, and etcd is the last back end. */
     @Test
+    @Tag("long")
     void shouldWarnOnlyAboutTheLibrariesOfGrpc() throws Exception {
         String output = runModular(Jdk.NEWER);
 
@@ -332,6 +334,7 @@ final class PackagingIT {
 
     /** In this scenario a log fails, which is logged through both SLF4J and System.Logger. */
     @Test
+    @Tag("long")
     void shouldKillAMutantQuietlyWithoutTestJars() throws Exception {
         String output = run(List.of(cli.toString(), "simulate", "--mutant", "force-tried-again"));
 
@@ -416,6 +419,7 @@ final class PackagingIT {
 
     /** Opening a store sends no request. */
     @Test
+    @Tag("long")
     void shouldOpenAnS3LocationWithTheJarsOfTheCli() throws Exception {
         Path lib = cli.toRealPath().resolveSibling("../lib");
         Path program = Files.writeString(directory.resolve("Open.java"), """

@@ -48,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Injects a fault in each phase of a live move between real ZooKeeper and etcd, with broker processes under load. */
 @Timeout(5_400)
 @Tag("slow")
+@Tag("long")
 class LiveMoveFaultsTest {
     private static final long SEED = Long.getLong("tidemark.move.seed", 1);
     private static final int CASES =

@@ -99,6 +99,7 @@ class PostgresClusterTest {
     }
 
     @Test
+    @Tag("long")
     void shouldFollowAPromotedSynchronousStandby() throws IOException {
         startWithStandby("sync");
         startCluster(3, 2);
