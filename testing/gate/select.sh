@@ -12,7 +12,8 @@ select_lint_files() {
   base=$(sed '/^#/d' testing/gate/linted-commit)
   lint_scope="all files"
   lint_arguments=(-Dlint.files='**/*.java')
-  if $long || ! files=$(changed_files "$base") || grep -q '^\.mvn/' <<<"$files" ||
+  if $long && [ -z "$selected" ]; then return; fi
+  if ! files=$(changed_files "$base") || grep -q '^\.mvn/' <<<"$files" ||
     [ "$(git show "$base:pom.xml" | linter_settings)" != "$(linter_settings <pom.xml)" ]; then
     return
   fi

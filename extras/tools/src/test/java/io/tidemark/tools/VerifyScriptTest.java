@@ -163,7 +163,7 @@ class VerifyScriptTest {
                   </testcase>
                 """);
 
-        run("./verify", "--full").assertHas(0, "tests of SampleTest: kcat is missing; Debian: get it\n", "2 skipped");
+        run("./verify", "--full").assertHas(0, "tests of SampleTest: kcat is missing; Debian: get it\n", "1 skipped");
         run("./verify", "--long").assertHas(1, "chromium is missing; install it");
         run(".ci/run").assertHas(1, "chromium is missing; install it");
     }
@@ -199,15 +199,23 @@ class VerifyScriptTest {
         run(".ci/run").assertHas(0, "Checkstyle, on all files", "(./verify --long)");
 
         List<String> calls = calls();
-        assertEquals(4, calls.size(), calls::toString);
+        assertEquals(3, calls.size(), calls::toString);
         assertMatches(".* validate -Pstyle .*", calls.get(0));
         assertMatches(".* package -Plint -DskipTests .*", calls.get(1));
         assertFalse(Files.exists(compilerState), "the linters would find nothing to compile");
-        String samples = calls.get(2).replaceFirst(".*-Dtest.first.tags=!long & \\(!slow \\| (.*?)\\) -.*", "$1");
+        assertMatches(".*-Dtidemark.host.jdk=" + root + " .* -Pcompiled .*", calls.get(2));
+        assertFalse(calls.get(2).matches(".*(!dist|extras.skip|tags=).*"), calls::toString);
+    }
+
+    @Test
+    void shouldRunInTheRemainderTheSlowTestsThatTheGateLeavesOut() throws Exception {
+        run("./verify").assertHas(0);
+        run("./verify", "--remainder").assertHas(0, "the tests of a plain ./verify");
+
+        List<String> calls = calls();
+        String samples = calls.get(0).replaceFirst(".*-Dtest.first.tags=!long & \\(!slow \\| (.*?)\\) -.*", "$1");
         assertTrue(calls.get(3).contains("-Dtest.first.tags=slow & !long & !(" + samples + ")"), calls::toString);
-        assertTrue(calls.get(3).contains("-Dtidemark.host.jdk=" + root + " "), calls::toString);
         assertFalse(calls.get(3).matches(".*(!dist|extras.skip).*"), calls::toString);
-        calls.subList(2, 4).forEach(call -> assertMatches(".* -Pcompiled .*", call));
     }
 
     @Test
@@ -222,18 +230,17 @@ class VerifyScriptTest {
 
         Result result = run(".ci/run");
 
-        result.assertHas(1, "verify: 2 passed");
-        assertMatches("(?s).*a/Some.java.*running the quick tests.*Failures:.*a/Some.java.*", result.output);
+        result.assertHas(1, "verify: 1 passed");
+        assertMatches("(?s).*a/Some.java.*running the quick and the slow.*Failures:.*a/Some.java.*", result.output);
     }
 
     @Test
     void shouldCompileWithoutTheLintersAfterALintError() throws Exception {
         failIf("Plint", 1, "[ERROR] /core/Some.java:[3,7] [NullAway] may be null\n");
 
-        run(".ci/run").assertHas(1, "[NullAway] may be null", "verify: 2 passed");
+        run(".ci/run").assertHas(1, "[NullAway] may be null", "verify: 1 passed");
 
         assertFalse(calls().get(2).contains("-Pcompiled"), calls()::toString);
-        assertMatches(".* -Pcompiled .*", calls().get(3));
     }
 
     @Test
@@ -249,6 +256,8 @@ class VerifyScriptTest {
         String files = " -Dlint.files=**/a/Edited.java,**/b/NewTest.java ";
         calls().forEach(call -> assertTrue(call.contains(files), call));
         run("./verify", "--lint", "--long").assertHas(0, "on all files");
+        write("reactor", "");
+        run("./verify", "--long", "--module", "core").assertHas(0, "on the files that changed since HEAD");
     }
 
     @ParameterizedTest
