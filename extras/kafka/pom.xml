@@ -12,6 +12,10 @@
   <artifactId>tidemark-kafka</artifactId>
   <name>Tidemark kafka</name>
   <description>A listener for Kafka clients</description>
+  <properties>
+    <!-- These tests wait more than they compute, and most later modules wait for them. -->
+    <test.forks>2</test.forks>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

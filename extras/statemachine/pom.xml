@@ -12,6 +12,10 @@
   <artifactId>tidemark-statemachine</artifactId>
   <name>Tidemark state machine</name>
   <description>Replicated state for an application</description>
+  <properties>
+    <!-- These tests wait more than they compute, and most later modules wait for them. -->
+    <test.forks>3</test.forks>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

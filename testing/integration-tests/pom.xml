@@ -62,6 +62,10 @@
           <filterProperties>
             <host.jdk>${tidemark.host.jdk}</host.jdk>
           </filterProperties>
+          <goals>
+            <goal>-T2</goal>
+            <goal>package</goal>
+          </goals>
           <streamLogsOnFailures>true</streamLogsOnFailures>
           <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</mavenOpts>
           <environmentVariables>

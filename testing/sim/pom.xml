@@ -16,6 +16,8 @@
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
+    <!-- Little else can run beside these tests, because the tools depend on this module. -->
+    <test.forks>2</test.forks>
   </properties>
   <dependencies>
     <dependency>
