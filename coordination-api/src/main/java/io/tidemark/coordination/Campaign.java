@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,7 +68,7 @@ abstract class Campaign {
 
     final CompletionStage<Leadership> start() {
         post(this::attempt);
-        candidacy.session().terminated().thenAccept(state -> post(this::sessionEnded));
+        postResult(candidacy.session().terminated(), (state, never) -> sessionEnded());
         return elected;
     }
 
@@ -86,8 +87,20 @@ abstract class Campaign {
             try {
                 event.run();
             } catch (Throwable thrown) {
-                BackgroundFailures.report("the election for " + candidacy.key(), thrown);
+                // The result comes first, because the other steps can run out of memory.
+                elected.completeExceptionally(thrown);
                 BackgroundFailures.run("ending a campaign", this::end);
+                BackgroundFailures.report("the election for " + candidacy.key(), thrown);
+            }
+        });
+    }
+
+    /** Posts an event with the result of a stage. A failure to do so fails the campaign, or the stage would hide it. */
+    private <T> void postResult(CompletionStage<T> stage, BiConsumer<@Nullable T, @Nullable Throwable> event) {
+        stage.whenComplete((result, failure) -> {
+            try {
+                post(() -> event.accept(result, failure));
+            } catch (Throwable thrown) {
                 elected.completeExceptionally(thrown);
             }
         });
@@ -105,7 +118,7 @@ abstract class Campaign {
         } catch (RuntimeException rejected) {
             next = CompletableFuture.failedFuture(rejected);
         }
-        next.whenComplete((outcome, failure) -> post(() -> attempted(outcome, failure)));
+        postResult(next, this::attempted);
     }
 
     private void attempted(@Nullable Outcome outcome, @Nullable Throwable failure) {

@@ -156,20 +156,19 @@ public final class Store {
         return call(timer.after(millis));
     }
 
+    /** Returns a stage of the request, so that an error in between, such as a lack of memory, fails the result. */
     private <T> CompletableFuture<T> call(CompletionStage<T> request) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        var unused = request.whenComplete((value, failure) -> executor.execute(() -> {
-            if (failure == null) {
-                result.complete(value);
-                return;
-            }
-            Throwable cause = MoveFailure.unwrap(failure);
-            result.completeExceptionally(new MoveFailure(
-                    "a request failed: store=" + name + ": " + cause.getMessage()
-                            + "; it is safe to run the command again",
-                    cause));
-        }));
-        return result;
+        return request.handleAsync(this::resultOf, executor).toCompletableFuture();
+    }
+
+    private <T> T resultOf(T value, @Nullable Throwable failure) {
+        if (failure == null) {
+            return value;
+        }
+        Throwable cause = MoveFailure.unwrap(failure);
+        throw new MoveFailure(
+                "a request failed: store=" + name + ": " + cause.getMessage() + "; it is safe to run the command again",
+                cause);
     }
 
     private MoveFailure changedConcurrently(Key key) {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -133,6 +134,29 @@ final class LocalHostSafetyTest {
 
     @Test
     void shouldFailACampaignWhoseRetryIsRejected() {
+        assertCampaignFailsWith(new RejectedExecutionException("injected"));
+    }
+
+    @Test
+    void shouldFailACampaignAlthoughLoggingItsErrorRunsOutOfMemory() {
+        AtomicBoolean isHeapFull = new AtomicBoolean(true);
+
+        assertCampaignFailsWith(new RejectedExecutionException() {
+            private static final long serialVersionUID = 1;
+
+            @Override
+            public StackTraceElement[] getStackTrace() {
+                if (isHeapFull.getAndSet(false)) {
+                    throw new OutOfMemoryError("injected");
+                }
+                return super.getStackTrace();
+            }
+        });
+
+        Await.until(() -> "the attempt to log", () -> !isHeapFull.get());
+    }
+
+    private static void assertCampaignFailsWith(RejectedExecutionException ofRetry) {
         try (LocalStore store = LocalStore.create(new VirtualClock())) {
             LocalCoordination client = (LocalCoordination) store.connect(CoordinationConfig.defaults());
             Session session = Await.value(client.openSession(Duration.ofHours(1)));
@@ -140,7 +164,7 @@ final class LocalHostSafetyTest {
             LeaderElection election = LeaderElection.byName(client, Key.of("/leader"), Key.of("/term"))
                     .with(
                             task -> {
-                                throw new RejectedExecutionException("injected");
+                                throw ofRetry;
                             },
                             UUID::randomUUID);
             Await.failure(RejectedExecutionException.class, election.campaign(session, new byte[1]));
