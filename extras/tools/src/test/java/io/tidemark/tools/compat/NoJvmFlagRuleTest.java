@@ -3,7 +3,6 @@ package io.tidemark.tools.compat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.log.memory.RawMemory;
@@ -24,14 +23,6 @@ import org.junit.jupiter.api.Test;
 class NoJvmFlagRuleTest {
     @Test
     void shouldUseWhatNeedsTheFlagOnlyBehindTheFactory() {
-        ArchConfiguration.withThreadLocalScope(configuration -> {
-            // The rule needs only the names of the classes that are used, and reading them takes most of the time.
-            configuration.setResolveMissingDependenciesFromClassPath(false);
-            assertRestrictedUses();
-        });
-    }
-
-    private static void assertRestrictedUses() {
         Set<String> restricted = classesThatNeedTheFlag();
         for (String name : List.of(
                 "UnsafeBuffer",
