@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,21 @@ class BrokerReleaseTest {
             assertEquals(1, metrics.value("brokers.by.release", "version", "0.5 or earlier"));
             assertEquals(2, metrics.value("brokers.by.release", "version", "unknown"));
             assertEquals(1, metrics.value("brokers.by.release", "version", "1".repeat(64)));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldCountAStoppedBrokerWithReplicasAsUnknown() {
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.startAll(2);
+            Series metrics = new Series(cluster.broker(1)::metrics);
+            cluster.broker(1).client().admin().createTopic("t", 1, 2);
+
+            cluster.close(2);
+
+            metrics.await(1, "brokers.by.release", "version", "unknown");
+            assertEquals(1, metrics.value("brokers.by.release", "version", Release.CURRENT));
         }
     }
 

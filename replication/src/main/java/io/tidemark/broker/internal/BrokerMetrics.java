@@ -15,6 +15,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.GroupsTopic;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -85,9 +86,7 @@ public final class BrokerMetrics {
         // The metadata of a broker that is not registered may be outdated.
         if (state.isRunning()) {
             snapshot.add(MetricName.BROKERS_REGISTERED, image.brokers().size());
-            for (BrokerRegistration broker : image.brokers().values()) {
-                snapshot.add(MetricName.BROKERS_BY_RELEASE, 1, Release.shown(broker.release()));
-            }
+            addReleases(snapshot, image);
             snapshot.add(MetricName.PARTITIONS_OFFLINE, 0);
             image.forEachPartition((id, known) -> {
                 int leader = known.state().leader().broker();
@@ -101,6 +100,20 @@ public final class BrokerMetrics {
         addLeaderships(snapshot, led.values());
         agents.lanes().forEach(lane -> lane.addMetrics(snapshot, image, led));
         return withGroups(snapshot, image, led.keySet(), sampler);
+    }
+
+    /** Counts a broker that is down too, because it may return with any release. */
+    private static void addReleases(SnapshotBuilder snapshot, ClusterImage image) {
+        Set<Integer> ids = new HashSet<>(image.brokers().keySet());
+        image.forEachPartition((id, known) -> {
+            ids.addAll(known.state().assignment());
+            ids.addAll(known.state().adding());
+        });
+        for (int id : ids) {
+            BrokerRegistration broker = image.brokers().get(id);
+            String release = broker == null ? Release.UNKNOWN : Release.shown(broker.release());
+            snapshot.add(MetricName.BROKERS_BY_RELEASE, 1, release);
+        }
     }
 
     private static void addMember(SnapshotBuilder snapshot, EnsembleMember member) {

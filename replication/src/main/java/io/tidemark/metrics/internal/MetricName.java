@@ -58,7 +58,7 @@ public enum MetricName {
     BROKER_RUNNING(GAUGE, "1 while the broker is registered and serves requests"),
     BROKER_RELEASE(GAUGE, "Always 1; the label is the release of this broker", "version"),
     BROKERS_REGISTERED(GAUGE, "Registered brokers in the cluster"),
-    BROKERS_BY_RELEASE(GAUGE, "Registered brokers in the cluster that run the release", "version"),
+    BROKERS_BY_RELEASE(GAUGE, "Brokers in the cluster that run the release", "version"),
     CONTROLLER_ACTIVE(GAUGE, "1 if this broker is the controller"),
     CONTROLLER_EPOCH(GAUGE, "The highest controller epoch that this broker knows"),
     REPLICAS_HOSTED(GAUGE, "Replicas on this broker"),
