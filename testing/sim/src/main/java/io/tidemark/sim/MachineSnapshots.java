@@ -187,6 +187,8 @@ final class MachineSnapshots {
         }
         if (task.isDoubtful()) {
             workload.reached("doubtful snapshot stored");
+        } else {
+            workload.hasRestorableSnapshot = true;
         }
         host.append(COMMANDS, done, offset -> {
             if (offset >= 0 && trim != null) {

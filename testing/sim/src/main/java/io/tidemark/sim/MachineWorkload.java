@@ -45,6 +45,9 @@ final class MachineWorkload {
     /** The snapshots that hosts have begun. */
     int snapshots;
 
+    /** Whether a host has completed a snapshot that is not doubtful. */
+    boolean hasRestorableSnapshot;
+
     private final SimCluster cluster;
     private final List<MachineHost> hosts = new ArrayList<>();
     private final List<Request> requests = new ArrayList<>();
