@@ -50,7 +50,8 @@ class StoreTest {
     }
 
     private Throwable failureOfRead(Executor executor) {
-        CompletableFuture<?> read = new Store("first", client, executor, Store.Timer.SYSTEM).get(MetadataKeys.CLUSTER_ID);
+        CompletableFuture<?> read =
+                new Store("first", client, executor, Store.Timer.SYSTEM).get(MetadataKeys.CLUSTER_ID);
         assertTrue(read.isDone(), "the request never ends");
         return assertThrows(CompletionException.class, read::join).getCause();
     }

@@ -453,8 +453,9 @@ final class MachineHost extends SimProcess implements Replica.Events {
         replica.agreement().beginComparison(nowNs());
         Defect defect = workload.nextDefect();
         // Without an earlier snapshot that it can restore, a host would stop.
-        counter.breaksSnapshot =
-                defect == Defect.UNREADABLE && workload.hasRestorableSnapshot && replica.snapshots().lastOffset() >= 0;
+        counter.breaksSnapshot = defect == Defect.UNREADABLE
+                && workload.hasRestorableSnapshot
+                && replica.snapshots().lastOffset() >= 0;
         counter.emptiesSnapshot = defect == Defect.EMPTY && counter.value() > 0;
         hold.onWriting(true, nowNs());
         snapshots.startWriting(capture.get(), defect);

@@ -156,7 +156,8 @@ class EmbeddedMoveTest {
         // A broker that has already recorded the target as its store needs that member for its start.
         Path moves = root.resolve("3/coordination/tidemark.moves");
         String recorded = Files.readString(moves);
-        Files.writeString(moves, recorded.replace("current=" + second, "current=" + first).replace("used=" + second + "\n", ""));
+        Files.writeString(
+                moves, recorded.replace("current=" + second, "current=" + first).replace("used=" + second + "\n", ""));
 
         try (ServerSocket taken = new ServerSocket(secondPorts.get(2) + 1, 1, InetAddress.getLoopbackAddress())) {
             start(first, 1, 2, 3);
