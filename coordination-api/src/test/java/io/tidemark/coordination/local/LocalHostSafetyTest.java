@@ -2,6 +2,7 @@ package io.tidemark.coordination.local;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,8 +22,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -153,12 +157,16 @@ final class LocalHostSafetyTest {
             }
         });
 
-        Await.until(() -> "the attempt to log", () -> !isHeapFull.get());
+        assertFalse(isHeapFull.get(), "nothing was logged");
     }
 
     private static void assertCampaignFailsWith(RejectedExecutionException ofRetry) {
+        // The replies arrive after the campaign has started, so that no caller sees what their callbacks throw.
+        Queue<Runnable> callbacks = new ArrayDeque<>();
+        CoordinationConfig config =
+                CoordinationConfig.builder().callbackExecutor(callbacks::add).build();
         try (LocalStore store = LocalStore.create(new VirtualClock())) {
-            LocalCoordination client = (LocalCoordination) store.connect(CoordinationConfig.defaults());
+            LocalCoordination client = (LocalCoordination) store.connect(config);
             Session session = Await.value(client.openSession(Duration.ofHours(1)));
             store.locked(after -> client.cut(ClientLink.Mode.DOWN, after));
             LeaderElection election = LeaderElection.byName(client, Key.of("/leader"), Key.of("/term"))
@@ -167,7 +175,11 @@ final class LocalHostSafetyTest {
                                 throw ofRetry;
                             },
                             UUID::randomUUID);
-            Await.failure(RejectedExecutionException.class, election.campaign(session, new byte[1]));
+            CompletionStage<?> campaign = election.campaign(session, new byte[1]);
+            while (!callbacks.isEmpty()) {
+                callbacks.remove().run();
+            }
+            Await.failure(RejectedExecutionException.class, campaign);
         }
     }
 }
