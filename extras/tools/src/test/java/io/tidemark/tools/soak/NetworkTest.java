@@ -3,10 +3,10 @@ package io.tidemark.tools.soak;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.fixture.LinkProxy;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -87,7 +87,8 @@ class NetworkTest {
                 LinkProxy proxy = network.proxyToMember(1, server.getLocalPort())) {
             proxy.listen();
             proxy.refuse();
-            assertThrows(ConnectException.class, () -> new Socket(LOOPBACK, proxy.port()).close());
+            // A process that another test is starting can hold a copy of the listening socket for a moment.
+            TestDeadline.await("a refused connection", () -> isRefused(proxy.port()));
 
             proxy.listen();
             Runnable restore = network.cut(1, Network.COORDINATION);
@@ -98,6 +99,15 @@ class NetworkTest {
                     assertEquals(9, target.getInputStream().read());
                 }
             }
+        }
+    }
+
+    private static boolean isRefused(int port) {
+        try {
+            new Socket(LOOPBACK, port).close();
+            return false;
+        } catch (IOException failed) {
+            return failed instanceof ConnectException;
         }
     }
 
