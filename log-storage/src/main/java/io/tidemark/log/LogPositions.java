@@ -92,7 +92,9 @@ public final class LogPositions {
         final FileSystem fileSystem = context.files().fileSystem();
         final Path logDirectory = context.files().directory();
         try {
-            TruncationHistory.prepare(fileSystem, logDirectory, segments.view().endOffset());
+            TruncationHistory.read(fileSystem, logDirectory)
+                    .withRecovery(segments.view().endOffset())
+                    .prepare(fileSystem, logDirectory);
             SmallFile.commit(fileSystem, LogFile.TRUNCATIONS.in(logDirectory));
         } catch (final NoSpaceException e) {
             // The log must open on a full disk, so that records can be deleted.

@@ -213,24 +213,24 @@ class ArchiveOwnerTest {
             case "chmod" ->
                 Files.setPosixFilePermissions(
                         path("log/log-0/partition.metadata"), PosixFilePermissions.fromString("rw-rw-r--"));
-            case "inodes" -> changeHome("log", home -> new Home(1, 2, home.changedMs(), "pod", home.path(), false));
+            case "inodes" -> changeHome("log", home -> new Home(1, 2, home.changedMs(), home.path(), false));
             case "host" ->
                 changeHome(
                         "log",
-                        home -> new Home(1, 2, 3, "other", path("log/log-0").toString(), true));
+                        home -> new Home(1, 2, 3, path("log/log-0").toString(), true));
             default -> {}
         }
         assertOwner("log", store, 100);
     }
 
-    // Recovery writes partition.metadata again, and a new container has another host name.
+    // Recovery writes partition.metadata again.
     @Test
     void shouldLetTheOriginalAppendAfterACrashWhileItsArchiveIsDown() throws Exception {
         final LogStore crashed = LogStore.open(path("old"), EAGER);
         spill(crashed.openShared("log", tiered(store).build()), 20);
         crashed.abandon();
         Files.move(path("old"), path("log"));
-        changeHome("log", home -> new Home(home.directoryInode(), home.fileInode(), 3, "pod", home.path(), false));
+        changeHome("log", home -> new Home(home.directoryInode(), home.fileInode(), 3, home.path(), false));
         memory.use(DOWN);
         try (Log log = open("log", tiered(store).remoteTimeout(BRIEF))) {
             append(log, 1);
@@ -245,7 +245,7 @@ class ArchiveOwnerTest {
         write("log");
         copy("log", "elsewhere");
         final String place = path("elsewhere/log-0").toRealPath().toString();
-        changeHome("elsewhere", home -> new Home(1, 2, 3, "production", place, wasClosed));
+        changeHome("elsewhere", home -> new Home(1, 2, 3, place, wasClosed));
         write("log");
         try (Log copy = open("elsewhere")) {
             assertFails(WriterFencedException.class, "remoteEndOffset=200", () -> append(copy, 1));
@@ -261,7 +261,7 @@ class ArchiveOwnerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldLetABackupInTheOriginalsPlaceCatchUp(boolean keepsAllLocally) throws Exception {
+    void shouldLetACopyInTheOriginalsPlaceCatchUpByAReclaim(boolean keepsAllLocally) throws Exception {
         final LogConfig.Builder config = keepsAllLocally ? small(store) : tiered(store);
         try (Log log = open("log", config)) {
             append(log, 20);
@@ -273,6 +273,13 @@ class ArchiveOwnerTest {
         }
         Files.move(path("log"), path("broken"));
         Files.move(path("backup"), path("log"));
+        // The original may be running in another pod with the same host name and path.
+        final Map<String, byte[]> before = new TreeMap<>(memory.objects());
+        try (Log twin = open("log", config)) {
+            assertFenced(twin, "tidemark remote reclaim");
+        }
+        assertEquals(before, memory.objects());
+        admin("log").reclaim();
         try (Log log = open("log", config)) {
             assertRecords(log, 0, 200);
             assertEquals(keepsAllLocally ? 0 : 200, log.remoteStatus().localStartOffset());
@@ -294,9 +301,10 @@ class ArchiveOwnerTest {
         try (Log log = open("log", tiered(store).remoteTimeout(BRIEF))) {
             assertFails(RemoteStoreException.class, "when the archive is reachable", () -> append(log, 1));
             memory.use(MemoryObjectStore.HEALTHY);
-            assertFenced(log, "older copy");
+            assertFenced(log, "is a copy");
             assertFails(WriterFencedException.class, "offset=100", () -> append(log, 1));
         }
+        admin("log").reclaim();
         assertOwner("log", store, 200);
     }
 
@@ -466,6 +474,8 @@ class ArchiveOwnerTest {
             assertFails(WriterFencedException.class, "Log.restore", admin("log")::reclaim);
             Directories.deleteAll(path("log"));
             restore("log");
+        } else {
+            admin("log").reclaim();
         }
         try (Log log = open("log", config)) {
             assertEquals(100, log.append(value(2), value(100)));

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -492,7 +493,7 @@ class BackupTest {
     }
 
     @Test
-    void shouldLeaveTheArchiveToTheOriginalUntilTheBackupReplacesIt() throws Exception {
+    void shouldLeaveTheArchiveToTheOriginalUntilTheBackupReclaimsIt() throws Exception {
         final LogStoreConfig often =
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build();
         final List<String> all;
@@ -517,6 +518,10 @@ class BackupTest {
         }
         delete(source);
         Log.backup(backup, source);
+        try (Log twin = Log.open(source)) {
+            assertRejected(WriterFencedException.class, "remote reclaim", () -> twin.upload(TestDeadline.DEADLINE));
+        }
+        ArchiveAdmin.of(source).reclaim();
         try (Log log = Log.open(source)) {
             assertEquals(all, records(log));
             append(log, "a", 1);
@@ -567,6 +572,52 @@ class BackupTest {
             assertHolds(records(log), backup);
         }
         assertEquals(3, Log.backup(older, root.resolve("next")).get(0).endOffset());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"live copy,0", "live copy,30", "closed copy,30", "older live copy,0", "older live copy,30"})
+    void shouldKeepRecordsThatTheLogHasLostAtItsEnd(String how, int appended) throws IOException {
+        final Path older = root.resolve("older");
+        try (Log log = Log.openSingleWriter(source, SMALL)) {
+            append(log, "a", 10);
+            log.flush();
+            copy(source, root.resolve("running"));
+        }
+        copy(how.equals("closed copy") ? source : root.resolve("running"), older);
+        final List<String> all;
+        try (Log log = Log.openSingleWriter(source, SMALL)) {
+            append(log, "a", 10);
+            log.backup(backup);
+            all = records(log);
+            if (how.equals("live copy")) {
+                Files.write(
+                        older.resolve("log-0/tidemark.bounds"),
+                        Files.readAllBytes(source.resolve("log-0/tidemark.bounds")));
+            }
+        }
+        try (Log log = Log.openSingleWriter(older, SMALL)) {
+            assertEquals(how.equals("live copy") ? 10 : 0, log.recoveryReport().lostOffsets());
+            append(log, "b", appended);
+            assertRejected(StorageException.class, "has lost records that the backup has", () -> log.backup(backup));
+            assertHolds(all, backup);
+            log.backup(root.resolve("next"));
+            assertHolds(records(log), root.resolve("next"));
+        }
+    }
+
+    @Test
+    void shouldFollowATruncationThatACrashHasFollowed() {
+        final LogStore killed = LogStore.open(source, LogStoreConfig.defaults());
+        final Log before = killed.openShared("log", SMALL);
+        append(before, "a", 10);
+        before.backup(backup);
+        before.truncateTo(4);
+        killed.abandon();
+        try (Log log = Log.open(source)) {
+            append(log, "b", 10);
+            log.backup(backup);
+            assertHolds(records(log), backup);
+        }
     }
 
     @Test

@@ -1,11 +1,12 @@
 package io.tidemark.log;
 
+import static io.tidemark.log.OriginTableTest.keepLines;
+import static io.tidemark.log.OriginTableTest.makeLookLikeRelease04;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.memory.Buffers;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,21 +58,8 @@ class LogOriginTest {
                         .toList());
     }
 
-    /** First waits until the clock of the files has advanced, as it has for any operator. */
     private void run(String command) throws Exception {
-        final Path clock = root.resolve("clock");
-        final long startMs =
-                Files.getLastModifiedTime(Files.writeString(clock, "x")).toMillis();
-        while (Files.getLastModifiedTime(Files.writeString(clock, "x")).toMillis() < startMs + 15) {
-            Thread.onSpinWait();
-        }
-        assertEquals(
-                0,
-                new ProcessBuilder("sh", "-ec", command)
-                        .directory(root.toFile())
-                        .start()
-                        .waitFor(),
-                command);
+        Shell.run(root, command);
     }
 
     private LogStore store(String name) {
@@ -118,6 +105,8 @@ class LogOriginTest {
                 "true",
                 "mv data x; mv x data",
                 "chmod -R g+w,o-r data",
+                "cp -a data x; cp -a x/. data",
+                "cp -a data x; cp -a x/log-0/tidemark.bounds x/log-0/*.log data/log-0",
                 "mv data/log-0 x; rm -r data; mkdir data; mv x data/log-0"
             })
     void shouldRejectALossInTheOriginalFiles(String command) throws Exception {
@@ -136,11 +125,8 @@ class LogOriginTest {
     @ValueSource(
             strings = {
                 "cp -r data x; rm -r data; mv x data",
-                "cp -a data x; rm -r data; cp -a x data",
-                "cp -a data x; cp -a x/. data",
-                "cp -a data x; cp -r x/. data",
-                "cp -a data x; cp -a x/log-0/tidemark.bounds x/log-0/*.log data/log-0",
-                "tar cf x.tar data; tar xf x.tar",
+                "mv data x; cp -a x data",
+                "tar cf x.tar data; mv data x; tar xf x.tar",
                 "cp -r data/log-0 x; rm -r data; mkdir data; mv x data/log-0"
             })
     void shouldReportTheSameLossInACopyOnce(String command) throws Exception {
@@ -355,20 +341,6 @@ class LogOriginTest {
         }
     }
 
-    /** Keeps the lines of a sealed file that an earlier release knows. */
-    private static void keepLines(Path file, String pattern) throws IOException {
-        final String text = Files.readAllLines(file).stream()
-                .filter(line -> line.matches(pattern))
-                .map(line -> line + "\n")
-                .collect(Collectors.joining());
-        Files.writeString(file, SmallFile.sealed(text));
-    }
-
-    private void makeLookLikeRelease04(Path data) throws IOException {
-        keepLines(data.resolve("tidemark.properties"), "(?!manifests|crc32c).*");
-        keepLines(data.resolve("log-0/tidemark.bounds"), "(version|flushed|logStart|positions|settings).*");
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"this release", "0.4", "another store"})
     void shouldIgnoreAManifestThatRelease03HasLeftBehind(String writer) throws Exception {
@@ -404,15 +376,32 @@ class LogOriginTest {
     }
 
     @Test
-    void shouldTellACopyOfRelease04FromItsOriginal() throws Exception {
+    void shouldCheckACopyOfRelease04LikeItsOriginal() throws Exception {
         killAndLoseTheEnd();
         makeLookLikeRelease04(root.resolve("data"));
         run("cp -r data copy; mkdir alone; cp -r data/log-0 alone");
+        for (final String name : List.of("data", "copy", "alone")) {
+            assertThrows(CorruptLogException.class, () -> Log.open(root.resolve(name)));
+            assertEquals(4, Log.salvage(root.resolve(name)).lostOffsets());
+        }
+    }
+
+    @Test
+    void shouldRestoreOneLogOfRelease04ThroughABackup() throws Exception {
+        try (LogStore store = store("data")) {
+            fill(store, "log", 100, 10, 20);
+        }
+        run("cp -a data old");
+        makeLookLikeRelease04(root.resolve("old"));
+        try (LogStore store = store("data")) {
+            fill(store, "log", 100, 150, 180);
+        }
+        run("rm -r data/log-0; cp -a old/log-0 data");
         assertThrows(CorruptLogException.class, () -> Log.open(root.resolve("data")));
-        for (final String name : List.of("copy", "alone")) {
-            try (Log log = Log.open(root.resolve(name))) {
-                assertRecords(log, 0, 90);
-            }
+        Log.backup(root.resolve("old/log-0"), root.resolve("backup"));
+        run("rm -r data/log-0; cp -a backup/log-0 data");
+        try (LogStore store = store("data")) {
+            assertLog(store, "log", 10, 100, 20);
         }
     }
 }

@@ -3,10 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.util.UUID;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,10 +20,13 @@ class ReplacedFilesTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
     @TempDir
-    Path data;
+    Path root;
+
+    private Path data;
 
     @BeforeEach
     void kill() {
+        data = root.resolve("data");
         final LogStore store = LogStore.open(data, LogStoreConfig.defaults());
         store.life().bind("cluster-a", 2);
         store.life().beginIncarnation(5);
@@ -51,15 +51,27 @@ class ReplacedFilesTest {
         }
     }
 
-    // Like rsync, which leaves the unchanged identity file alone and sets the directory's mtime back.
-    @Test
-    void shouldRememberARestoreOfOnlyTheChangedFiles() throws IOException {
-        final Path logDir = data.resolve(ORDERS.toString());
-        // File times have a coarse clock.
-        while (changedMs(logDir) <= changedMs(data.resolve("meta.properties"))
-                || Files.getLastModifiedTime(logDir).toMillis() > 0) {
-            Files.setLastModifiedTime(logDir, FileTime.fromMillis(0));
+    @ParameterizedTest
+    @ValueSource(strings = {"meta.properties", "orders-0", "orders-0/*.log", "orders-0/partition.metadata", "."})
+    void shouldNotMistakeOneOldModificationTimeForARestore(String file) throws Exception {
+        Shell.run(root, "touch -d 2020-01-01 data/" + file);
+        shouldNotMistakeAKillForARestore();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mv data x; cp -a x data", "mv data x; cp -r x data", "cp -a data x; cp -a x/* data"})
+    void shouldRecognizeARestore(String command) throws Exception {
+        Shell.run(root, command);
+        try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
+            store.life().beginIncarnation(6);
+            assertEquals(6, store.life().copiedAt());
         }
+    }
+
+    // Like rsync, which leaves the unchanged identity file alone and sets the other mtimes back.
+    @Test
+    void shouldRememberARestoreOfOnlyTheChangedFiles() throws Exception {
+        Shell.run(root, "touch -d 2020-01-01 data/orders-0/*.log data/orders-0");
 
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             assertTrue(store.life().mayBeCopy());
@@ -75,7 +87,7 @@ class ReplacedFilesTest {
     // A disk's snapshot may lack the directory of a log that was never flushed, whereas a kill cannot lose it.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldCountAMissingUnflushedLogAsLostOnlyAfterAKill(boolean isRestored) throws IOException {
+    void shouldCountAMissingUnflushedLogAsLostOnlyAfterAKill(boolean isRestored) throws Exception {
         final TopicPartition fresh = new TopicPartition("fresh", 0);
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             // The close checkpoints its recovery point of 0.
@@ -86,19 +98,12 @@ class ReplacedFilesTest {
 
         killed.abandon();
         IoUtil.delete(data.resolve(fresh.toString()).toFile(), false);
-        final Path identity = data.resolve("meta.properties");
-        while (isRestored && changedMs(identity) <= changedMs(data)) {
-            Files.setLastModifiedTime(identity, FileTime.fromMillis(0));
-        }
+        Shell.run(root, isRestored ? "mv data x; cp -a x data" : "true");
 
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             assertEquals(!isRestored, store.life().lostLogs().contains(fresh));
             store.life().beginIncarnation(6);
             assertEquals(isRestored ? 6 : 0, store.life().copiedAt());
         }
-    }
-
-    private static long changedMs(Path path) throws IOException {
-        return ((FileTime) Files.getAttribute(path, "unix:ctime")).toMillis();
     }
 }

@@ -28,7 +28,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -38,11 +37,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Its {@code meta.properties} says that it is a backup, and where each log ended. Its state has a boot id that no
  * machine has, which any release replaces when it opens the directory for writing.
+ *
+ * <p>The shared files are written once for all logs of a run. Until then, they describe the previous backup, and each
+ * log's manifest describes the new one. Only an offset that falls is written at once, because it would hide records.
  */
 final class BackupDirectory implements Closeable {
     private static final String MARK = "backup=1\n";
     private static final String UNOPENED = "backup";
-    private static final Pattern ID = Pattern.compile("(?m)^directory\\.id=(\\S+)");
     private static final Pattern END =
             Pattern.compile("(?m)^backup\\.([\\w-]{22})=(\\d{1,18}) (\\d{1,18}) (\\d{1,18}) (\\d{1,10})$");
     /** What a directory that counts as empty may have. */
@@ -59,6 +60,9 @@ final class BackupDirectory implements Closeable {
     private final Closeable lock;
     private final LogDirectories logs;
     private final Map<String, End> ends = new TreeMap<>();
+    private final Map<TopicPartition, Long> starts = new HashMap<>();
+    private final Map<TopicPartition, Long> recoveryPoints = new HashMap<>();
+    private boolean hasEndedLogs;
     private String directoryId = "";
     /** The state that this backup has written, or null before its first log. */
     private @Nullable StoreState written;
@@ -91,7 +95,7 @@ final class BackupDirectory implements Closeable {
         }
         try {
             final BackupDirectory opened = new BackupDirectory(fileSystem, directory, lock);
-            opened.readEnds(requireEmptyOrBackup(fileSystem, directory));
+            opened.readShared(requireEmptyOrBackup(fileSystem, directory));
             return opened;
         } catch (final IOException | RuntimeException | Error e) {
             StoreLock.release(lock, e);
@@ -120,8 +124,10 @@ final class BackupDirectory implements Closeable {
                 problem + ": backup=" + path + "; nothing was changed, choose an empty directory");
     }
 
-    private void readEnds(String meta) {
-        directoryId = idIn(meta);
+    private void readShared(String meta) throws IOException {
+        directoryId = idOf(fileSystem, directory);
+        starts.putAll(offsetsIn(SealedOffsets.logStarts(fileSystem, directory)));
+        recoveryPoints.putAll(offsetsIn(SealedOffsets.recoveryPoints(fileSystem, directory)));
         END.matcher(meta)
                 .results()
                 .forEach(line -> ends.put(
@@ -133,10 +139,17 @@ final class BackupDirectory implements Closeable {
                                 Long.parseLong(line.group(5)))));
     }
 
-    /** Returns the directory id in the text of a {@code meta.properties}, or an empty text. */
-    static String idIn(String meta) {
-        final Matcher id = ID.matcher(meta);
-        return id.find() && PartitionMetadata.parseId(id.group(1)).isPresent() ? id.group(1) : "";
+    private static Map<TopicPartition, Long> offsetsIn(SealedOffsets file) throws IOException {
+        final Map<TopicPartition, Long> stored = file.read();
+        return stored != null ? stored : Objects.requireNonNullElse(file.readKafkaFile(), Map.of());
+    }
+
+    /** Returns the id of a data directory, or an empty text. */
+    static String idOf(FileSystem fileSystem, Path directory) throws IOException {
+        return new StoreFiles(fileSystem, directory)
+                .readDirectoryId()
+                .map(PartitionMetadata::idText)
+                .orElse("");
     }
 
     Path directoryOf(TopicPartition log) {
@@ -178,7 +191,7 @@ final class BackupDirectory implements Closeable {
         }
         if (directoryId.isEmpty()) {
             directoryId = sourceId.isEmpty() ? PartitionMetadata.idText(fileSystem.newId()) : sourceId;
-            SmallFile.replace(fileSystem, LogFile.META.in(directory), metaWith(ends));
+            SmallFile.replace(fileSystem, LogFile.META.in(directory), metaText());
         }
         files.removeCleanStop();
         // The clock tells the age of the segments. The unknown boot id keeps it from counting the time until a restore.
@@ -230,44 +243,52 @@ final class BackupDirectory implements Closeable {
         }
     }
 
-    /** Stages the log start, unless it is stored already. */
-    void stageStart(Staging staging, TopicPartition log, long offset) throws IOException {
-        stage(SealedOffsets.logStarts(staging, directory), log, offset);
+    /** Whether the checkpoints have a higher start or end for a log than these. */
+    boolean isAbove(TopicPartition log, long startOffset, long endOffset) {
+        return starts.getOrDefault(log, 0L) > startOffset || recoveryPoints.getOrDefault(log, 0L) > endOffset;
     }
 
-    /** Stages where a log ends. {@link #ended} must follow the commit. */
-    void stageEnd(Staging staging, TopicPartition log, UUID topicId, End end) throws IOException {
-        stage(SealedOffsets.recoveryPoints(staging, directory), log, end.offset());
-        final Map<String, End> next = new TreeMap<>(ends);
-        next.put(PartitionMetadata.idText(topicId), end);
-        staging.replace(LogFile.META.in(directory), metaWith(next));
-    }
-
-    void ended(UUID topicId, End end) {
+    /** Notes a log whose files are in place. */
+    void ended(TopicPartition log, UUID topicId, long startOffset, End end) throws IOException {
+        final boolean isUrgent = isAbove(log, startOffset, end.offset());
+        starts.put(log, startOffset);
+        recoveryPoints.put(log, end.offset());
         ends.put(PartitionMetadata.idText(topicId), end);
+        hasEndedLogs = true;
+        if (isUrgent) {
+            writeShared();
+        }
+    }
+
+    /** Durably stores what {@link #ended} has noted. */
+    void writeShared() throws IOException {
+        if (hasEndedLogs) {
+            final Staging staging = new Staging(fileSystem);
+            stage(SealedOffsets.logStarts(staging, directory), starts);
+            stage(SealedOffsets.recoveryPoints(staging, directory), recoveryPoints);
+            staging.replace(LogFile.META.in(directory), metaText());
+            staging.commit();
+            hasEndedLogs = false;
+        }
     }
 
     /** Forgets a log whose directory was deleted, so that its next backup starts over. */
     void forget(UUID topicId) throws IOException {
         if (ends.remove(PartitionMetadata.idText(topicId)) != null) {
-            SmallFile.replace(fileSystem, LogFile.META.in(directory), metaWith(ends));
+            SmallFile.replace(fileSystem, LogFile.META.in(directory), metaText());
         }
     }
 
-    private void stage(SealedOffsets file, TopicPartition log, long offset) throws IOException {
-        final Map<TopicPartition, Long> stored = file.read();
-        final Map<TopicPartition, Long> offsets =
-                new HashMap<>(stored != null ? stored : Objects.requireNonNullElse(file.readKafkaFile(), Map.of()));
-        offsets.put(log, offset);
+    private void stage(SealedOffsets file, Map<TopicPartition, Long> offsets) throws IOException {
         offsets.entrySet().removeIf(entry -> entry.getValue() == 0 || !fileSystem.exists(directoryOf(entry.getKey())));
         if (!file.areWritten(offsets) && !file.write(offsets)) {
             throw Objects.requireNonNull(file.failure());
         }
     }
 
-    private String metaWith(Map<String, End> all) {
+    private String metaText() {
         final StringBuilder text = new StringBuilder("version=1\ndirectory.id=" + directoryId + "\n" + MARK);
-        all.forEach((id, end) -> text.append("backup." + id + "=" + end.offset() + " " + end.generation() + " "
+        ends.forEach((id, end) -> text.append("backup." + id + "=" + end.offset() + " " + end.generation() + " "
                 + end.lastBase() + " " + end.lastSizeBytes() + "\n"));
         return text.toString();
     }

@@ -1,5 +1,6 @@
 package io.tidemark.log.backup;
 
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.BackupReport;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.LogFeature;
@@ -110,14 +111,17 @@ public final class Backups {
                         + " the cluster's metadata: directory=" + source + "; stop the broker and copy its data"
                         + " directory, and run 'tidemark metadata export'");
             }
+            final String sourceId = BackupDirectory.idOf(fileSystem, source);
+            final StoreView store = new StoreView(fileSystem, source);
             try (BackupDirectory directory = BackupDirectory.open(fileSystem, source, target)) {
                 for (final TopicPartition log : logs) {
                     try {
-                        reports.add(copy(log, directory, BackupDirectory.idIn(meta), state));
+                        reports.add(copy(log, directory, sourceId, state, store));
                     } catch (final StorageException | IllegalArgumentException e) {
                         failure = with(failure, e);
                     }
                 }
+                directory.writeShared();
             }
         } catch (final IOException e) {
             failure = with(failure, failed(source, e));
@@ -138,7 +142,7 @@ public final class Backups {
         return first;
     }
 
-    private BackupReport copy(TopicPartition log, BackupDirectory directory, String sourceId, StoreState state) {
+    private BackupReport copy(TopicPartition log, BackupDirectory directory, String sourceId, StoreState state, StoreView store) {
         final Path path = source.resolve(log.toString());
         try {
             final String metadata = SmallFile.read(fileSystem, LogFile.PARTITION_METADATA.in(path));
@@ -154,7 +158,7 @@ public final class Backups {
                     topicId,
                     sourceId,
                     hasArchive ? state.with(LogFeature.ARCHIVE) : state.without(LogFeature.ARCHIVE));
-            return new LogBackup(fileSystem, source, log, topicId, directory).run();
+            return new LogBackup(fileSystem, source, log, topicId, directory).run(store);
         } catch (final IOException e) {
             throw failed(path, e);
         }

@@ -1,5 +1,6 @@
 package io.tidemark.log.backup;
 
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.BackupReport;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
@@ -69,12 +70,13 @@ final class LogBackup {
         copier = new SegmentCopier();
     }
 
-    BackupReport run() throws IOException {
+    /** Uses the view of the source's shared files for its first attempt, and reads them again for any other. */
+    BackupReport run(StoreView store) throws IOException {
         create();
         deleteTemporaries();
         final SegmentUpdate update = new SegmentUpdate(fileSystem, directory, target.endOf(topicId), copier);
         try {
-            return copy(update);
+            return copy(update, store);
         } catch (final IOException | RuntimeException e) {
             try {
                 deleteTemporaries();
@@ -125,13 +127,13 @@ final class LogBackup {
         return kind == LogFile.DAMAGED || fileSystem.isDirectory(file) ? null : kind;
     }
 
-    private BackupReport copy(SegmentUpdate update) throws IOException {
+    private BackupReport copy(SegmentUpdate update, StoreView store) throws IOException {
         final PositionsFile positions =
                 new PositionsFile(fileSystem, DirectoryLayout.positionsOf(name, source.resolve(name.toString())));
         String corruption = null;
         ChangedException change = null;
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
-            final LogCapture log = new LogCapture(fileSystem, source, name);
+            final LogCapture log = new LogCapture(fileSystem, source, name, i == 0 ? store : new StoreView(fileSystem, source));
             final NavigableMap<Long, Part> parts;
             try (log) {
                 log.take(positions);
@@ -148,7 +150,7 @@ final class LogBackup {
                 corruption = e.getMessage();
                 continue;
             }
-            return install(log, parts, update.held());
+            return install(log, parts, update);
         }
         throw new StorageException(
                 "the log is truncated, compacted or deleted faster than it can be copied: directory="
@@ -156,19 +158,19 @@ final class LogBackup {
                 change);
     }
 
-    private BackupReport install(LogCapture log, NavigableMap<Long, Part> parts, NavigableMap<Long, Part> held)
+    private BackupReport install(LogCapture log, NavigableMap<Long, Part> parts, SegmentUpdate update)
             throws IOException {
+        final NavigableMap<Long, Part> held = update.held();
         final Part last = parts.lastEntry().getValue();
         final End end = new End(
                 last.end().offset(),
                 log.truncations().generation(),
                 parts.lastKey(),
                 last.end().position());
-        requireSuccessor(log, end);
+        requireSuccessor(log, end, update.areContinuedBy(log, parts));
         final Staging segments = new Staging(fileSystem);
         final Staging metadata = new Staging(fileSystem);
-        final Staging start = new Staging(fileSystem);
-        final Staging ends = new Staging(fileSystem);
+        final Staging manifest = new Staging(fileSystem);
         parts.forEach((base, part) -> stageSegment(segments, base, part, held.get(base)));
         stageSnapshots(metadata, log, end.offset());
         for (final Map.Entry<LogFile, String> text : log.texts().entrySet()) {
@@ -177,44 +179,40 @@ final class LogBackup {
         }
         stageRemote(metadata, log);
         stagePositions(metadata, log, end.offset());
-        target.stageStart(start, name, log.startOffset());
         final BackupReport report = report(log, parts, end.offset());
-        stageManifest(ends, report, end.lastBase());
-        target.stageEnd(ends, name, topicId, end);
+        stageManifest(manifest, report, end.lastBase());
 
         final List<Path> stale = staleFiles();
-        if (!isContinuation(parts, held, stale)) {
+        if (!isContinuation(parts, held, stale) || target.isAbove(name, log.startOffset(), end.offset())) {
             markUnfinished();
         }
         // First the markers, the manifest and the indexes, which describe the previous segments.
         delete(stale.stream().filter(file -> kindOf(file) != LogFile.SEGMENT).toList());
         segments.commit();
         metadata.commit();
-        start.commit();
         for (final Path file : stale) {
             // Oldest first and one at a time, so that a power failure leaves no gap.
             delete(kindOf(file) == LogFile.SEGMENT ? List.of(file) : List.of());
         }
-        ends.commit();
-        target.ended(topicId, end);
+        manifest.commit();
+        target.ended(name, topicId, log.startOffset(), end);
         deleteTemporaries();
         delete(List.of(LogFile.RESTORING.in(directory)));
         return report;
     }
 
-    /** Only a truncation or a crash, which the log records, may take records from the end of its backup. */
-    private void requireSuccessor(LogCapture log, End end) throws IOException {
+    /** Only a truncation that the application has called for may take records from the end of a backup. */
+    private void requireSuccessor(LogCapture log, End end, boolean hasHeldRecords) throws IOException {
         final End previous = target.endOf(topicId);
         if (!PartitionMetadata.parse(log.texts().get(LogFile.PARTITION_METADATA))
                 .equals(Optional.of(topicId))) {
             throw new StorageException("log was deleted or replaced: directory=" + log.directory() + "; try again");
         }
-        if (end.generation() < previous.generation()
-                || (end.offset() < previous.offset() && end.offset() < log.lowestEndSince(previous.generation()))) {
-            throw new StorageException("the log is older than its backup: directory=" + log.directory()
-                    + ", logEndOffset=" + end.offset() + ", backup=" + directory + ", backupEndOffset="
-                    + previous.offset() + "; after a machine failure open the log for writing first, otherwise"
-                    + " restore the backup, or choose an empty directory");
+        if (end.generation() < previous.generation() || !hasHeldRecords) {
+            throw new StorageException("the log is older than its backup, or has lost records that the backup has:"
+                    + " directory=" + log.directory() + ", logEndOffset=" + end.offset() + ", backup=" + directory
+                    + ", backupEndOffset=" + previous.offset() + "; the backup is unchanged; restore it to get those"
+                    + " records back, or keep it and choose an empty directory for the next backup");
         }
     }
 
@@ -281,12 +279,12 @@ final class LogBackup {
         }
     }
 
-    /** Names the original even if an earlier release writes it, and as running, so that no copy claims its archive. */
+    /** Names the original even if an earlier release writes it. Only a reclaim gives the backup its archive. */
     private void stageRemote(Staging staging, LogCapture log) throws IOException {
         final RemoteFile remote = log.remote();
         if (remote != null) {
             final Home home = remote.home().equals(Home.UNKNOWN) ? Home.of(fileSystem, log.directory()) : remote.home();
-            remote.with(home.closed(false), remote.standing()).write(staging, directory);
+            remote.with(home.ofBackup(), remote.standing()).write(staging, directory);
             current.add(LogFile.REMOTE.in(directory));
         }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.log.backup;
 
+import java.util.OptionalInt;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.backup.BackupDirectory.End;
 import io.tidemark.log.backup.SegmentCopier.Point;
@@ -205,6 +206,42 @@ final class SegmentUpdate {
         }
     }
 
+    /**
+     * Whether the new segments still have the records of the previous backup, apart from those that the application has
+     * deleted, compacted or truncated. It compares the last batch that both should have.
+     */
+    boolean areContinuedBy(LogCapture log, NavigableMap<Long, Part> parts) throws IOException {
+        final long heldEnd = held.isEmpty() ? 0 : held.lastEntry().getValue().end().offset();
+        final long keptEnd = Math.min(heldEnd, log.lowestRequestedEndSince(previous.generation()));
+        if (parts.lastEntry().getValue().end().offset() < keptEnd) {
+            return false;
+        }
+        final Map.Entry<Long, Part> old = held.lowerEntry(keptEnd);
+        final Map.Entry<Long, Part> next = parts.lowerEntry(keptEnd);
+        if (old == null || next == null || keptEnd <= log.startOffset() || !next.getValue().isStaged()) {
+            return true;
+        }
+        if (mayBeCompacted(log, next.getValue().nextBase())) {
+            return log.truncations().lowestEndSince(previous.generation()) >= keptEnd;
+        }
+        final OptionalInt before = checksumBelow(old.getValue(), keptEnd);
+        final OptionalInt now = checksumBelow(next.getValue(), keptEnd);
+        return before.isEmpty() || now.isEmpty() || before.equals(now);
+    }
+
+    /** Returns that of the first batch which reaches an offset. A corrupt batch and a salvaged one prove nothing. */
+    private OptionalInt checksumBelow(Part part, long offset) throws IOException {
+        try (FileHandle file = fileSystem.open(part.file(), OpenMode.READ)) {
+            final BatchScanner batch = new BatchScanner(file, 0, part.end().position(), true);
+            while (batch.next()) {
+                if (batch.lastOffset() + 1 >= offset) {
+                    return batch.isLost() ? OptionalInt.empty() : OptionalInt.of(batch.storedChecksum());
+                }
+            }
+            return OptionalInt.empty();
+        }
+    }
+
     /** Rejects the salvaged form of records that the previous backup has intact. */
     private void requireNotHeld(long fromOffset, long nextOffset) throws IOException {
         for (final Part part : held.headMap(nextOffset, false).values()) {
@@ -254,7 +291,7 @@ final class SegmentUpdate {
         @Override
         public void lost(long fromOffset, long nextOffset) throws IOException {
             final long from = Math.max(fromOffset, log.startOffset());
-            final long next = Math.min(nextOffset, log.truncations().lowestEndSince(previous.generation()));
+            final long next = Math.min(nextOffset, log.lowestRequestedEndSince(previous.generation()));
             if (from < next) {
                 requireNotHeld(from, next);
             }

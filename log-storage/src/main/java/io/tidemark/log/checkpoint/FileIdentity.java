@@ -1,47 +1,58 @@
 package io.tidemark.log.checkpoint;
 
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Path;
 
 /**
- * What tells the files of a log from a copy of them. A copy has other inodes, unless it was written over the existing
- * files or has reused their numbers. It then changes the ctime of {@code partition.metadata}, which an open log never
- * writes, or sets the mtime of the manifest back. Each value is 0 where the platform lacks it.
+ * What tells the files of a log from a copy of them. A copy has other inodes and a later ctime. A rename, a change of
+ * owner or mode, and a new mount each leave one of the two as it was. Each value is 0 where the platform lacks it.
  *
- * @param inodes a hash of the inode numbers of those two files
- * @param changedMs the ctime of {@code partition.metadata}
- * @param access a hash of its owner, group and mode
+ * @param directoryInode of the log's directory
+ * @param manifestInode of {@code tidemark.bounds}, which the log overwrites in place
+ * @param idInode of {@code partition.metadata}, which only a recovery replaces
+ * @param changedMs the ctime of that file
  */
-public record FileIdentity(long inodes, long changedMs, long access) {
+public record FileIdentity(long directoryInode, long manifestInode, long idInode, long changedMs) {
     /** One tick of the kernel's coarse clock. */
     private static final long TICK_MS = 10;
 
-    static FileIdentity of(FileSystem fileSystem, Path logDirectory) {
-        final Path anchor = LogFile.PARTITION_METADATA.in(logDirectory);
-        final long inodes =
-                fileSystem.inode(anchor) * 1_000_000_007L + fileSystem.inode(LogFile.BOUNDS.in(logDirectory));
+    private static final long FACTOR = 1_000_000_007L;
+    private static final long FACTOR_INVERSE =
+            BigInteger.valueOf(FACTOR).modInverse(BigInteger.TWO.pow(Long.SIZE)).longValue();
+    /** A file system with higher inode numbers is rare. One random number in 500,000 is below this. */
+    private static final long INODE_MAX = 1L << 44;
+
+    public static FileIdentity of(FileSystem fileSystem, Path logDirectory) {
+        final Path id = LogFile.PARTITION_METADATA.in(logDirectory);
         return new FileIdentity(
-                inodes & Long.MAX_VALUE,
-                Math.max(0, fileSystem.statusChangedMs(anchor)),
-                fileSystem.accessHash(anchor) & Long.MAX_VALUE);
+                fileSystem.inode(logDirectory),
+                fileSystem.inode(LogFile.BOUNDS.in(logDirectory)),
+                fileSystem.inode(id),
+                Math.max(0, fileSystem.statusChangedMs(id)));
     }
 
-    /** Whether the directory now holds other files than those that had this identity. */
-    boolean isReplacedIn(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final FileIdentity now = of(fileSystem, logDirectory);
-        if (now.changedMs == 0) {
+    /** Returns the manifest's {@link Bound#INODES}. */
+    long inodes() {
+        return (idInode * FACTOR + manifestInode) & Long.MAX_VALUE;
+    }
+
+    /**
+     * Whether both files are others than those that a manifest has recorded. One new file proves nothing, because a
+     * crash during a recovery leaves a new {@code partition.metadata}.
+     */
+    public boolean areNew(LowerBounds manifest) {
+        final long stored = manifest.get(Bound.INODES);
+        if (idInode == 0 || stored == inodes()) {
             return false;
         }
-        final boolean isTouched =
-                now.changedMs != changedMs || isChangedAfterWrite(fileSystem, LogFile.BOUNDS.in(logDirectory));
-        if (now.inodes != inodes) {
-            // Some file systems number their files again at each mount.
-            return isTouched || fileSystem.hasStableFileKeys(logDirectory);
-        }
-        // A new owner or mode explains the new ctimes.
-        return isTouched && now.access == access;
+        // The inode that partition.metadata had if the manifest is still the same file.
+        final long impliedIdInode = ((stored - manifestInode) * FACTOR_INVERSE) & Long.MAX_VALUE;
+        final boolean isIdSame = stored / FACTOR == idInode && manifest.get(Bound.CHANGED_MS) == changedMs;
+        return impliedIdInode >= INODE_MAX && !isIdSame;
     }
 
     /** Whether a file was renamed, or its mtime, owner or mode was set, after its last write. */

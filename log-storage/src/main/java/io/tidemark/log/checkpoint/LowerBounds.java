@@ -1,5 +1,8 @@
 package io.tidemark.log.checkpoint;
 
+import io.tidemark.log.TopicPartition;
+import java.util.UUID;
+import java.util.zip.CRC32C;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -60,6 +63,7 @@ public final class LowerBounds {
         RUN("run"),
         INODES("inodes"),
         CHANGED_MS("changedMs"),
+        /** Only release 0.5 reads it. */
         ACCESS("access");
 
         private final String key;
@@ -127,22 +131,12 @@ public final class LowerBounds {
         return bounds;
     }
 
-    /**
-     * For a reader that does not open the log: returns its manifest if the log was moved into its data
-     * directory on its own, so that the checkpoints there are not about it. Otherwise returns null.
-     */
-    public static @Nullable LowerBounds readIfMoved(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final LowerBounds bounds =
-                FileIdentity.isChangedAfterWrite(fileSystem, logDirectory) ? read(fileSystem, logDirectory) : null;
-        if (bounds == null || !bounds.isTied) {
-            return null;
-        }
-        final Path directory = logDirectory.resolveSibling("");
-        final StoreState state = new StoreFiles(fileSystem, directory, (file, problem) -> {}).readState();
-        final boolean isInPlace = state.copy().manifests().sinceRun() >= 0
-                && fileSystem.statusChangedMs(LogFile.META.in(directory))
-                        <= state.copy().filesPlacedMs();
-        return isInPlace || !fileSystem.exists(LogFile.META.in(directory)) ? bounds : null;
+    /** Returns {@link Bound#HOME} for a log with a name in a data directory. */
+    public static long homeOf(UUID directoryId, TopicPartition log) {
+        final CRC32C name = new CRC32C();
+        name.update(log.toString().getBytes(StandardCharsets.UTF_8));
+        return (directoryId.getMostSignificantBits() ^ directoryId.getLeastSignificantBits() ^ name.getValue())
+                & Long.MAX_VALUE;
     }
 
     /**
@@ -184,11 +178,18 @@ public final class LowerBounds {
         return isTied;
     }
 
-    /** Whether the log's files are a copy of those that this manifest was written in. Requires {@link #isTied}. */
-    public synchronized boolean isInCopy() throws IOException {
-        return path != null
-                && new FileIdentity(get(Bound.INODES), get(Bound.CHANGED_MS), get(Bound.ACCESS))
-                        .isReplacedIn(fileSystem, SmallFile.parentOf(path));
+    /** Returns bounds of 0 that replace the same file. */
+    public LowerBounds emptied() {
+        return new LowerBounds(fileSystem, path);
+    }
+
+    /** Returns the bounds of a file that is not {@linkplain #isTied tied}, with one of them set to 0. */
+    public synchronized LowerBounds without(Bound bound) {
+        final LowerBounds rest = emptied();
+        System.arraycopy(values, 0, rest.values, 0, UNTIED_LINES);
+        rest.wasFound = wasFound;
+        rest.put(bound, 0);
+        return rest;
     }
 
     public synchronized long get(Bound bound) {
@@ -415,10 +416,11 @@ public final class LowerBounds {
 
     private void writeTo(FileHandle handle, Path file) throws IOException {
         if (isClaimed && !isTrimmed) {
-            final FileIdentity identity = FileIdentity.of(fileSystem, SmallFile.parentOf(file));
+            final Path logDirectory = SmallFile.parentOf(file);
+            final FileIdentity identity = FileIdentity.of(fileSystem, logDirectory);
             put(Bound.INODES, identity.inodes());
             put(Bound.CHANGED_MS, identity.changedMs());
-            put(Bound.ACCESS, identity.access());
+            put(Bound.ACCESS, fileSystem.accessHash(LogFile.PARTITION_METADATA.in(logDirectory)) & Long.MAX_VALUE);
         }
         put(Bound.LAST_SEGMENT, lastSegment);
         handle.write(encode(), 0);

@@ -1,5 +1,7 @@
 package io.tidemark.log.checkpoint;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.UnsupportedFormatException;
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * tidemark.clean-stop}. Guarded by the store's monitor.
  */
 public final class StoreFiles {
+    private static final Pattern DIRECTORY_ID = Pattern.compile("(?m)^directory\\.id=(\\S+)");
 
     private final FileSystem fileSystem;
     private final Path directory;
@@ -59,6 +62,13 @@ public final class StoreFiles {
         final StorageIdentity fresh = new StorageIdentity(Optional.empty(), OptionalInt.empty(), fileSystem.newId());
         writeIdentity(fresh);
         return fresh;
+    }
+
+    /** Returns the id in {@code meta.properties}, if it has a valid one. Changes no file. */
+    public Optional<UUID> readDirectoryId() throws IOException {
+        final String text = SmallFile.read(fileSystem, LogFile.META.in(directory));
+        final Matcher id = DIRECTORY_ID.matcher(text == null ? "" : text);
+        return id.find() ? PartitionMetadata.parseId(id.group(1)) : Optional.empty();
     }
 
     private boolean isBrokers() throws IOException {

@@ -104,6 +104,11 @@ public record StoreState(
                 features);
     }
 
+    /** Returns the run from which every run, the next one included, keeps the manifests of its logs up to date. */
+    public long manifestsSince() {
+        return copy.manifestsSince() < 0 ? run + 1 : copy.manifestsSince();
+    }
+
     /** The same state under the next run number. */
     public StoreState withNextRun() {
         return with(run + 1, controllerEpoch, clock, features);
@@ -161,14 +166,15 @@ public record StoreState(
                 + "\ncontrollerEpoch="
                 + controllerEpoch + "\ntimeMs=" + clock.timeMs() + "\nnanoTime=" + clock.nanoTime() + "\nwallClock="
                 + clock.wallClock().encode() + "\nfilesPlacedMs=" + copy.filesPlacedMs() + "\ncopiedAt="
-                + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n" + encode(copy.manifests());
+                + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n" + encodeManifests();
     }
 
-    private static String encode(CopyEvidence.Manifests manifests) {
-        return manifests.sinceRun() < 0
+    /** Only release 0.5 reads the last two lines. With these values, it takes no manifest of 0.4 for a copy. */
+    private String encodeManifests() {
+        return copy.manifestsSince() < 0
                 ? ""
-                : "manifestsSince=" + manifests.sinceRun() + "\nmanifestsFoundMs=" + manifests.foundMs()
-                        + "\nmanifestsCopied=" + manifests.wereCopied() + "\n";
+                : "manifestsSince=" + copy.manifestsSince() + "\nmanifestsFoundMs=" + Long.MAX_VALUE
+                        + "\nmanifestsCopied=false\n";
     }
 
     /**
@@ -214,10 +220,7 @@ public record StoreState(
                     new CopyEvidence(
                             Long.parseLong(values.getOrDefault("filesPlacedMs", "0")),
                             Long.parseLong(values.getOrDefault("copiedAt", "0")),
-                            new CopyEvidence.Manifests(
-                                    Long.parseLong(values.getOrDefault("manifestsSince", "-1")),
-                                    Long.parseLong(values.getOrDefault("manifestsFoundMs", "0")),
-                                    Boolean.parseBoolean(values.get("manifestsCopied")))),
+                            Long.parseLong(values.getOrDefault("manifestsSince", "-1"))),
                     Boolean.parseBoolean(values.get("recordsImports")),
                     lost.isEmpty() ? List.of() : List.of(lost.split(",", -1)),
                     features);

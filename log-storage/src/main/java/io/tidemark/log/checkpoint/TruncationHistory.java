@@ -11,20 +11,27 @@ import java.util.regex.Pattern;
 
 /**
  * The truncations of a log, from which a reader learns whether offsets below its position were reused. Each truncation
- * starts the next generation. A truncation replaces the entries that are not below it, so generations and offsets both
- * increase. Immutable.
+ * starts a higher generation, and replaces the entries that are not below it. Immutable.
+ *
+ * <p>A recovery counts as a truncation, but nobody asked for it, so a backup must not follow it. Its generation is a
+ * multiple of 65,536, and that of a call is not.
  */
 public final class TruncationHistory {
     public static final TruncationHistory EMPTY = new TruncationHistory(List.of());
 
     static final int ENTRIES_MAX = 1000;
 
+    private static final long RECOVERY_STEP = 1 << 16;
     private static final String VERSION = "version=1\n";
     private static final Pattern ENTRY = Pattern.compile("generation\\.(\\d{1,18})=(\\d+)");
     /** Stands for a corrupt file: every earlier reader may have missed a truncation. */
     private static final TruncationHistory UNKNOWN = new TruncationHistory(List.of(new Entry(1L << 32, 0)));
 
-    private record Entry(long generation, long endOffset) {}
+    private record Entry(long generation, long endOffset) {
+        boolean isRecovery() {
+            return generation % RECOVERY_STEP == 0;
+        }
+    }
 
     private final List<Entry> entries;
 
@@ -49,6 +56,15 @@ public final class TruncationHistory {
                 .endOffset();
     }
 
+    /** The same, but only for the truncations that the application has called for. */
+    public long lowestRequestedEndSince(long generation) {
+        return entries.stream()
+                .filter(entry -> entry.generation() > generation && !entry.isRecovery())
+                .mapToLong(Entry::endOffset)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Whether a truncation left the log at this offset, and no later one went below it. */
     public boolean hasEnd(long offset) {
         return entries.stream().anyMatch(entry -> entry.endOffset() == offset);
@@ -56,9 +72,20 @@ public final class TruncationHistory {
 
     /** Adds a truncation. Beyond the size limit the two oldest entries merge, which can only report too much. */
     public TruncationHistory with(long endOffset) {
+        final long generation = generation() + 1;
+        return with(new Entry(generation % RECOVERY_STEP == 0 ? generation + 1 : generation, endOffset));
+    }
+
+    /** Adds a recovery. It keeps a call that left the same end, which a backup may have yet to follow. */
+    public TruncationHistory withRecovery(long endOffset) {
+        return with(new Entry((generation() / RECOVERY_STEP + 1) * RECOVERY_STEP, endOffset));
+    }
+
+    private TruncationHistory with(Entry added) {
         final List<Entry> next = new ArrayList<>(entries);
-        next.removeIf(entry -> entry.endOffset() >= endOffset);
-        next.add(new Entry(generation() + 1, endOffset));
+        next.removeIf(entry -> entry.endOffset() > added.endOffset()
+                || (entry.endOffset() == added.endOffset() && (entry.isRecovery() || !added.isRecovery())));
+        next.add(added);
         if (next.size() > ENTRIES_MAX) {
             final Entry oldest = next.remove(0);
             next.set(0, new Entry(next.get(0).generation(), oldest.endOffset()));
@@ -68,9 +95,17 @@ public final class TruncationHistory {
 
     public static TruncationHistory read(FileSystem fileSystem, Path logDirectory) throws IOException {
         final Path path = LogFile.TRUNCATIONS.in(logDirectory);
-        if (!fileSystem.exists(path)) {
-            return EMPTY;
-        }
+        return fileSystem.exists(path) ? parse(fileSystem, path) : EMPTY;
+    }
+
+    /** Also reads a truncation in progress, which removes segments before it renames its history. */
+    public static TruncationHistory readPrepared(FileSystem fileSystem, Path logDirectory) throws IOException {
+        final TruncationHistory prepared =
+                parse(fileSystem, SmallFile.temporaryOf(LogFile.TRUNCATIONS.in(logDirectory)));
+        return prepared.entries.equals(UNKNOWN.entries) ? read(fileSystem, logDirectory) : prepared;
+    }
+
+    private static TruncationHistory parse(FileSystem fileSystem, Path path) throws IOException {
         final String text = SmallFile.readSealed(fileSystem, path);
         if (text == null || !text.startsWith(VERSION)) {
             return UNKNOWN;
@@ -86,10 +121,10 @@ public final class TruncationHistory {
         return new TruncationHistory(entries);
     }
 
-    /** Writes the stored history with one more truncation to a temporary file, for {@link SmallFile#commit}. */
-    public static void prepare(FileSystem fileSystem, Path logDirectory, long endOffset) throws IOException {
+    /** Writes this history to a temporary file, for {@link SmallFile#commit}. */
+    public void prepare(FileSystem fileSystem, Path logDirectory) throws IOException {
         final StringBuilder text = new StringBuilder(VERSION);
-        for (final Entry entry : read(fileSystem, logDirectory).with(endOffset).entries) {
+        for (final Entry entry : entries) {
             text.append("generation." + entry.generation() + "=" + entry.endOffset() + "\n");
         }
         SmallFile.prepare(fileSystem, LogFile.TRUNCATIONS.in(logDirectory), SmallFile.sealed(text.toString()));

@@ -140,7 +140,7 @@ public final class ArchiveOwnership {
         fence = claim.standingFence(0);
         final boolean hasLostTail =
                 segments.view().endOffset() < remote.file().manifest().endOffset();
-        if (fence == null && (claim.origin() == Origin.REPLACEMENT || hasLostTail)) {
+        if (fence == null && hasLostTail) {
             final Manifest.Stored claimed = resumeNow();
             if (claimed != null) {
                 return own(claimed);

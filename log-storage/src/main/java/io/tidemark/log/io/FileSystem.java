@@ -152,13 +152,23 @@ public interface FileSystem {
 
     /**
      * Returns a file's inode number, which survives a rename, a change of owner and a restart, but not a copy. On a
-     * file system without {@linkplain #hasStableFileKeys stable keys}, the number may also change by itself.
+     * file system without {@linkplain #hasStableInodes stable inodes}, the number may also change by itself.
      *
      * @param path the path of the file or directory
      * @return 0 if unknown, which is the default
      */
     default long inode(Path path) {
         return 0;
+    }
+
+    /**
+     * Tests whether the {@linkplain #inode inode number} of a regular file also survives a new mount.
+     *
+     * @param directory an existing directory
+     * @return whether the file system has {@linkplain #hasStableFileKeys stable keys}, by default
+     */
+    default boolean hasStableInodes(Path directory) {
+        return hasStableFileKeys(directory);
     }
 
     /**

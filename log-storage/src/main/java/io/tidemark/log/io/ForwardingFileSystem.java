@@ -129,6 +129,11 @@ public abstract class ForwardingFileSystem implements FileSystem {
     }
 
     @Override
+    public boolean hasStableInodes(Path directory) {
+        return delegate.hasStableInodes(translate(directory));
+    }
+
+    @Override
     public boolean hasStableFileKeys(Path directory) {
         return delegate.hasStableFileKeys(translate(directory));
     }

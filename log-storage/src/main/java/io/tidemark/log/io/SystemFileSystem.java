@@ -39,6 +39,8 @@ public final class SystemFileSystem implements FileSystem {
     /** Types that store inode numbers. Others, such as FAT and FUSE, may assign new ones to files that are not open. */
     private static final Set<String> STABLE_KEYS =
             Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "tmpfs", "apfs", "hfs", "ufs");
+    /** These also keep the inode numbers of regular files, but not always their device or the keys of directories. */
+    private static final Set<String> STABLE_INODES = Set.of("overlay", "nfs", "nfs4", "ceph");
 
     private static final ProcessLimits LIMITS = new ProcessLimits(Path.of("/proc"));
     private static final boolean LIMITS_SIZES =
@@ -260,6 +262,12 @@ public final class SystemFileSystem implements FileSystem {
             }
             throw e;
         }
+    }
+
+    @Override
+    public boolean hasStableInodes(Path directory) {
+        final String type = typeOf(directory);
+        return STABLE_KEYS.contains(type) || STABLE_INODES.contains(type);
     }
 
     @Override

@@ -61,7 +61,7 @@ public final class DirectoryReader {
     private volatile long localStart;
 
     public DirectoryReader(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
-        files = new LogFiles(fileSystem, dataDirectory, partition);
+        files = new LogFiles(fileSystem, dataDirectory, partition, null);
         reader = new SegmentReader(fileSystem, files);
         archive = new ArchivedRecords(fileSystem, files.directory());
     }

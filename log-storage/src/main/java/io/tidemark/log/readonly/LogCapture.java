@@ -1,5 +1,6 @@
 package io.tidemark.log.readonly;
 
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds;
@@ -69,9 +70,9 @@ public final class LogCapture implements Closeable {
     private long startOffset;
     private long flushedOffset;
 
-    public LogCapture(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
+    public LogCapture(FileSystem fileSystem, Path dataDirectory, TopicPartition partition, StoreView store) {
         this.fileSystem = fileSystem;
-        files = new LogFiles(fileSystem, dataDirectory, partition);
+        files = new LogFiles(fileSystem, dataDirectory, partition, store);
         directory = files.directory();
     }
 
@@ -163,14 +164,9 @@ public final class LogCapture implements Closeable {
         }
     }
 
-    /**
-     * Returns the lowest end that the log has had since a generation, as of now. A truncation removes segments before
-     * it renames its history, so one in progress counts as a truncation to 0.
-     */
-    public long lowestEndSince(long generation) throws IOException {
-        return fileSystem.exists(SmallFile.temporaryOf(LogFile.TRUNCATIONS.in(directory)))
-                ? 0
-                : files.truncations().lowestEndSince(generation);
+    /** Returns the lowest end that a call has truncated the log to since a generation, as of now. */
+    public long lowestRequestedEndSince(long generation) throws IOException {
+        return TruncationHistory.readPrepared(fileSystem, directory).lowestRequestedEndSince(generation);
     }
 
     public Path directory() {

@@ -1,6 +1,9 @@
 package io.tidemark.log.readonly;
 
-import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.origin.LogOrigin;
+import io.tidemark.log.origin.StaleFiles;
+import io.tidemark.log.origin.StoreView;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
@@ -18,7 +21,6 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.layout.SegmentFileName;
-import io.tidemark.log.recovery.StaleFiles;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -44,23 +46,24 @@ final class LogFiles {
     private final Path dataDirectory;
     private final Path directory;
     private final TopicPartition partition;
-    private final SealedOffsets starts;
-    private final SealedOffsets recoveryPoints;
+    /** Null unless the caller reads many logs of the data directory, and has read its shared files once for all. */
+    private final @Nullable StoreView shared;
+
     private Optional<UUID> topicId = Optional.empty();
     private volatile boolean mayHaveGaps;
     /** The listing in which the stale files were found. Null once the directory is known to have none. */
     private @Nullable List<Path> examined = List.of();
 
     private volatile StaleFiles stale = StaleFiles.NONE;
-    private volatile boolean isCopy;
+    /** Whether the data directory describes the log as it is. Only a copy or a move could change that. */
+    private volatile boolean isSettled;
 
-    LogFiles(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
+    LogFiles(FileSystem fileSystem, Path dataDirectory, TopicPartition partition, @Nullable StoreView shared) {
         this.fileSystem = fileSystem;
         this.dataDirectory = dataDirectory;
         this.partition = partition;
         directory = dataDirectory.resolve(partition.toString());
-        starts = SealedOffsets.logStarts(fileSystem, dataDirectory);
-        recoveryPoints = SealedOffsets.recoveryPoints(fileSystem, dataDirectory);
+        this.shared = shared;
     }
 
     Path directory() {
@@ -97,10 +100,9 @@ final class LogFiles {
     /** Only copying adds stale files, and a writer removes them when it opens the log. */
     private synchronized List<Path> withoutStale(List<Path> entries) throws IOException {
         if (examined != null && !examined.equals(entries)) {
-            final StaleFiles.Facts facts = StaleFiles.Facts.read(fileSystem, directory, partition);
-            isCopy = facts.isCopy();
+            final LogOrigin origin = origin();
             try {
-                stale = StaleFiles.find(fileSystem, directory, facts);
+                stale = StaleFiles.find(fileSystem, directory, origin);
             } catch (final NoSuchFileException deletedByWriter) {
                 stale = StaleFiles.NONE;
             }
@@ -112,7 +114,7 @@ final class LogFiles {
                                         + " are current, so it may return old records: directory=" + directory
                                         + "; repeat the copy into an empty directory, or use 'tidemark log backup'");
             }
-            examined = isCopy || !stale.isEmpty() ? entries : null;
+            examined = origin.isCopy() || !stale.isEmpty() ? entries : null;
         }
         return stale.isEmpty()
                 ? entries
@@ -204,50 +206,33 @@ final class LogFiles {
     }
 
     private long checkpointedStart() throws IOException {
-        final StaleFiles.Facts copied = ownFactsOfCopy();
-        if (copied != null) {
-            return copied.logStart();
+        if (isSettled) {
+            return StoreView.logStart(fileSystem, dataDirectory, partition);
         }
-        final LowerBounds moved = LowerBounds.readIfMoved(fileSystem, directory);
-        if (moved != null) {
-            return moved.get(LowerBounds.Bound.LOG_START);
+        final LogOrigin origin = origin();
+        final long own = origin.manifest().get(Bound.LOG_START);
+        if (origin.isForeign() || origin.logStart() < origin.store().logStart()) {
+            return origin.logStart();
         }
-        Map<TopicPartition, Long> offsets = Map.of();
-        if (fileSystem.exists(starts.path())) {
-            offsets = starts.read();
-        } else if (!fileSystem.exists(LogFile.STORE_STATE.in(dataDirectory))) {
-            offsets = starts.readKafkaFile();
-        }
-        if (offsets == null) {
-            throw new CorruptLogException("log start checkpoint is corrupt: directory=" + dataDirectory
-                    + "; open the log for writing once, which rebuilds " + starts.path());
-        }
-        final long start = offsets.getOrDefault(partition, 0L);
-        final boolean isChecked = isCopy && start > 0 && fileSystem.exists(starts.path());
-        return isChecked
-                ? Math.min(
-                        start,
-                        StaleFiles.Facts.read(fileSystem, directory, partition).logStart())
-                : start;
-    }
-
-    /** Returns null unless the manifest replaces the checkpoints, which may be left from an earlier copy. */
-    private StaleFiles.@Nullable Facts ownFactsOfCopy() throws IOException {
-        final StaleFiles.Facts facts = isCopy ? StaleFiles.Facts.read(fileSystem, directory, partition) : null;
-        return facts != null && facts.isCopy() && facts.manifest().isTied() ? facts : null;
+        // The log may have deleted records or started again since the shared files were read.
+        final boolean isCurrent = shared != null && !shared.areStartsCorrupt() && origin.logStart() == own;
+        return isCurrent ? own : StoreView.logStart(fileSystem, dataDirectory, partition);
     }
 
     long recoveryPoint() throws IOException {
-        final StaleFiles.Facts copied = ownFactsOfCopy();
-        if (copied != null) {
-            return copied.flushedOffset();
+        if (!isSettled) {
+            return origin().flushedOffset();
         }
-        final LowerBounds moved = LowerBounds.readIfMoved(fileSystem, directory);
-        if (moved != null) {
-            return moved.get(LowerBounds.Bound.FLUSHED_OFFSET);
-        }
-        final Map<TopicPartition, Long> offsets = recoveryPoints.read();
-        final long bound = LowerBounds.read(fileSystem, directory).get(LowerBounds.Bound.FLUSHED_OFFSET);
-        return Math.max(bound, offsets == null ? 0 : offsets.getOrDefault(partition, 0L));
+        final Map<TopicPartition, Long> points =
+                SealedOffsets.recoveryPoints(fileSystem, dataDirectory).read();
+        final long bound = LowerBounds.read(fileSystem, directory).get(Bound.FLUSHED_OFFSET);
+        return Math.max(bound, points == null ? 0 : points.getOrDefault(partition, 0L));
+    }
+
+    private LogOrigin origin() throws IOException {
+        final StoreView store = shared != null ? shared : new StoreView(fileSystem, dataDirectory);
+        final LogOrigin origin = LogOrigin.read(fileSystem, directory, store.about(partition));
+        isSettled = shared == null && origin.kind() == LogOrigin.Kind.ORIGINAL && origin.logStart() == origin.store().logStart();
+        return origin;
     }
 }

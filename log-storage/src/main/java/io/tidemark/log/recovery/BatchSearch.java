@@ -27,9 +27,6 @@ public final class BatchSearch {
     /** A compressed stream may end with zero bytes. */
     private static final int TRAILING_ZEROS_MAX = 8;
 
-    /** Tools read files in multiples of this size. */
-    private static final int BLOCK_BYTES = 512;
-
     private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
 
     /**
@@ -111,34 +108,6 @@ public final class BatchSearch {
         return readHeader(position)
                 && BatchDescriptor.sizeInBytes(header, 0) <= rest
                 && dataEnd(limit - HEADER, true) == limit - HEADER;
-    }
-
-    /**
-     * Whether the invalid bytes at a position can come from reading the file while it was written. Such a reader sees
-     * zeros up to the end of a block. Otherwise, one bad batch before an intact one is corruption.
-     */
-    boolean mayBeTornRead(long position, long expectedOffset) throws IOException {
-        if (!readHeader(position)) {
-            return true;
-        }
-        final long declaredEnd = position + BatchDescriptor.sizeInBytes(header, 0);
-        if (declaredEnd == position + BatchDescriptor.LENGTH_OVERHEAD
-                || (expectedOffset > 0 && BatchDescriptor.baseOffset(header, 0) == 0)) {
-            return true;
-        }
-        final Frame intact = at(position);
-        final Frame next =
-                intact != null ? intact : after(position, dataEnd(position, false), expectedOffset, Long.MAX_VALUE);
-        if (next == null || (next.position() != position && next.position() != declaredEnd)) {
-            return true;
-        }
-        final long end = Math.max(next.position(), position + BatchDescriptor.LENGTH_OVERHEAD);
-        for (long blockEnd = (position / BLOCK_BYTES + 1) * BLOCK_BYTES; blockEnd <= end; blockEnd += BLOCK_BYTES) {
-            if (load(blockEnd - 1, 1) && bytes.getByte(indexOf(blockEnd - 1)) == 0) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

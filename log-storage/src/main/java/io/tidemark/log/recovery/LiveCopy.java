@@ -1,5 +1,6 @@
 package io.tidemark.log.recovery;
 
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.SegmentGaps;
@@ -20,16 +21,20 @@ import java.util.List;
  * otherwise have the latest record of each key. Changes no file.
  */
 final class LiveCopy {
+    private static final int SECTOR_BYTES = 512;
+
     private final SegmentDirectory logDir;
     private final FileSystem fileSystem;
     private final SegmentsHash expected;
     private final long startOffset;
+    private final long flushedOffset;
 
-    LiveCopy(SegmentDirectory logDir, SegmentsHash expected, long startOffset) {
+    LiveCopy(SegmentDirectory logDir, SegmentsHash expected, long startOffset, long flushedOffset) {
         this.logDir = logDir;
         this.fileSystem = logDir.fileSystem();
         this.expected = expected;
         this.startOffset = startOffset;
+        this.flushedOffset = flushedOffset;
     }
 
     /** Returns the first segment that has records of the log and is not known to reach the next one. */
@@ -58,10 +63,23 @@ final class LiveCopy {
     boolean wasActive(FoundSegment segment, FileHandle file, long position, long endOffset, long nextBase)
             throws IOException {
         final BatchSearch search = new BatchSearch(file, segment.size);
-        if (nextBase != Long.MAX_VALUE && endOffset != nextBase && !search.hasZeroTailAfter(position)) {
+        if (nextBase != Long.MAX_VALUE
+                && (endOf(segment) >= 0 || (endOffset != nextBase && !search.hasZeroTailAfter(position)))) {
             return false;
         }
-        return (nextBase == Long.MAX_VALUE || endOf(segment) < 0) && search.mayBeTornRead(position, endOffset);
+        final boolean isFollowed = search.at(position) != null
+                || search.after(position, search.dataEnd(position, false), endOffset, Long.MAX_VALUE) != null;
+        return !isFollowed || endOffset >= flushedOffset || isUnwritten(search, position, endOffset);
+    }
+
+    /**
+     * Whether the copying tool read a batch before the writer had finished it, and then fell behind the writer. A bad
+     * sector also leaves zeros before intact batches, so they do not count if a sector begins with them.
+     */
+    private static boolean isUnwritten(BatchSearch search, long position, long offset) throws IOException {
+        final long lengthEnd = position + BatchDescriptor.LENGTH_OVERHEAD;
+        final boolean beginsSector = lengthEnd % SECTOR_BYTES <= BatchDescriptor.LENGTH_OVERHEAD + 1;
+        return !beginsSector && search.isUnfinishedAppend(position, offset);
     }
 
     /** Throws if records are missing between a complete segment and the next one. */

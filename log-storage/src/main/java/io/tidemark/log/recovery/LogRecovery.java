@@ -53,7 +53,7 @@ public final class LogRecovery {
         this.startOffset = evidence.logStart();
         this.history = new EpochHistory(logDir);
         final SegmentsHash copied = evidence.copied();
-        this.copy = copied == null ? null : new LiveCopy(logDir, copied, startOffset);
+        this.copy = copied == null ? null : new LiveCopy(logDir, copied, startOffset, evidence.flushedOffset());
     }
 
     /**

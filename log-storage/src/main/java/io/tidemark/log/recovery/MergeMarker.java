@@ -65,7 +65,7 @@ public record MergeMarker(long baseOffset, long endOffset) {
     }
 
     /** Returns the end of the range that a marker announces, or {@code Long.MAX_VALUE} if it is corrupt. */
-    static long endOffsetOf(SegmentDirectory logDir, long baseOffset) throws IOException {
+    public static long endOffsetOf(SegmentDirectory logDir, long baseOffset) throws IOException {
         final String text = SmallFile.readSealed(logDir.fileSystem(), logDir.path(baseOffset, LogFile.MERGE));
         final Matcher content = CONTENT.matcher(Objects.requireNonNullElse(text, ""));
         return content.matches() ? SmallNumber.parse(content.group(1)) : Long.MAX_VALUE;

@@ -1,5 +1,6 @@
 package io.tidemark.log.remote;
 
+import io.tidemark.log.checkpoint.FileIdentity;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.StoreLocation;
 import io.tidemark.log.layout.LogFile;
@@ -10,38 +11,42 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /**
- * Where the files of an archive's owner are. A rename, a change of owner or mode, and a new mount each leave either the
- * inodes or the ctime as they were. A copy of the files changes both.
+ * Where the files of an archive's owner are, as part of their {@link FileIdentity}. A host name or a path proves
+ * nothing, because two StatefulSets have the same.
+ *
+ * <p>The strict answer differs from that of {@code LogOrigin}. A copy must not take the archive from its original, so
+ * one new inode with a new ctime is enough here, on any file system.
  *
  * @param directoryInode of the log's directory; 0 if unknown
- * @param fileInode of {@code tidemark.bounds}, which is overwritten in place; 0 if unknown. A new directory often gets
- *     the inode of one that was just deleted.
- * @param changedMs the ctime of {@code partition.metadata}, which only a recovery writes again; 0 if unknown
- * @param host empty if unknown
+ * @param fileInode of the manifest; 0 if unknown. A new directory often gets the inode of one that was just deleted.
+ * @param changedMs 0 if unknown
  * @param path of the log's directory, without symbolic links
  * @param isClosed whether the owner has closed the log
  */
-public record Home(long directoryInode, long fileInode, long changedMs, String host, String path, boolean isClosed) {
+public record Home(long directoryInode, long fileInode, long changedMs, String path, boolean isClosed) {
     /** For a log that has not recorded its home. It counts as the original. */
-    public static final Home UNKNOWN = new Home(0, 0, 0, "", "", false);
+    public static final Home UNKNOWN = new Home(0, 0, 0, "", false);
+
+    /** A number that no file has. */
+    private static final long NO_INODE = -1;
 
     /** Describes a directory as it is now. */
     public static Home of(FileSystem fileSystem, Path logDirectory) {
-        final long inode = fileSystem.inode(logDirectory);
-        if (inode == 0) {
+        final FileIdentity files = FileIdentity.of(fileSystem, logDirectory);
+        if (files.directoryInode() == 0) {
             return UNKNOWN;
         }
-        return new Home(
-                inode,
-                fileSystem.inode(LogFile.BOUNDS.in(logDirectory)),
-                fileSystem.statusChangedMs(LogFile.PARTITION_METADATA.in(logDirectory)),
-                StoreLocation.hostName(),
-                StoreLocation.resolved(logDirectory.toAbsolutePath()).toString(),
-                false);
+        final Path path = StoreLocation.resolved(logDirectory.toAbsolutePath());
+        return new Home(files.directoryInode(), files.manifestInode(), files.changedMs(), path.toString(), false);
     }
 
     public Home closed(boolean isNowClosed) {
-        return new Home(directoryInode, fileInode, changedMs, host, path, isNowClosed && directoryInode != 0);
+        return new Home(directoryInode, fileInode, changedMs, path, isNowClosed && directoryInode != 0);
+    }
+
+    /** Returns what a backup stores. It is the copy of a running log, whichever inodes its own copies get. */
+    public Home ofBackup() {
+        return new Home(NO_INODE, NO_INODE, NO_INODE, path, false);
     }
 
     /** Decides what a directory is, given its file. */
@@ -49,17 +54,16 @@ public record Home(long directoryInode, long fileInode, long changedMs, String h
         final Home then = file.home();
         final Home now = of(fileSystem, logDirectory);
         if (then.directoryInode == 0 || now.directoryInode == 0) {
-            return Origin.ORIGINAL;
+            return then.directoryInode == NO_INODE ? Origin.COPY : Origin.ORIGINAL;
         }
         final boolean areFilesNew = now.hasOtherFilesThan(then);
-        final boolean isSamePath = now.path.equals(then.path);
-        // Where inodes change by themselves, a new container must not turn the original into a copy.
-        final boolean isSameHost = now.host.equals(then.host) || !fileSystem.hasStableFileKeys(logDirectory);
-        return Origin.of(
-                !isSamePath && isOriginalThere(fileSystem, logDirectory, file, areFilesNew),
-                areFilesNew,
-                isSamePath && isSameHost,
-                then.isClosed);
+        if (!now.path.equals(then.path) && isOriginalThere(fileSystem, logDirectory, file, areFilesNew)) {
+            return Origin.CLONE;
+        }
+        if (!areFilesNew) {
+            return Origin.ORIGINAL;
+        }
+        return then.isClosed ? Origin.MOVED : Origin.COPY;
     }
 
     /** Whether this is the home of a directory. */

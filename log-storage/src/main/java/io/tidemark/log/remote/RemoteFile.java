@@ -32,8 +32,9 @@ public record RemoteFile(String location, long deletedBelow, Manifest manifest, 
     /** Release 0.4 needs these lines at the end, and ignores those before them. */
     private static final Pattern OWN_LINES = Pattern.compile("\nlocation=([^\n]+)\ndeletedBelow=(\\d+)\n$");
 
+    /** Release 0.5 has a host name before the path. */
     private static final Pattern HOME =
-            Pattern.compile("\nhome=(-?\\d+) (-?\\d+) (-?\\d+) (\\S*) (\\S*) (open|closed)\n");
+            Pattern.compile("\nhome=(-?\\d+) (-?\\d+) (-?\\d+) \\S* (\\S*) (open|closed)\n");
     private static final Pattern STANDING = Pattern.compile("\nstanding=([0-9a-f]*) (\\d+) (\\d+) ([^\n]*)\n");
 
     /** Returns null if the file is missing or corrupt. */
@@ -55,8 +56,7 @@ public record RemoteFile(String location, long deletedBelow, Manifest manifest, 
                         Long.parseLong(line.group(2)),
                         Long.parseLong(line.group(3)),
                         URLDecoder.decode(line.group(4), UTF_8),
-                        URLDecoder.decode(line.group(5), UTF_8),
-                        line.group(6).equals("closed"))
+                        line.group(5).equals("closed"))
                 : Home.UNKNOWN;
     }
 
@@ -71,8 +71,7 @@ public record RemoteFile(String location, long deletedBelow, Manifest manifest, 
     public void write(FileSystem fileSystem, Path logDirectory) throws IOException {
         final StringBuilder text = new StringBuilder(manifest.encode());
         if (!home.equals(Home.UNKNOWN)) {
-            text.append("home=" + home.directoryInode() + " " + home.fileInode() + " " + home.changedMs() + " "
-                    + URLEncoder.encode(home.host(), UTF_8) + " "
+            text.append("home=" + home.directoryInode() + " " + home.fileInode() + " " + home.changedMs() + "  "
                     + URLEncoder.encode(home.path(), UTF_8).replace("%2F", "/")
                     + (home.isClosed() ? " closed\n" : " open\n"));
         }

@@ -1,5 +1,8 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.origin.Checkpointed;
+import io.tidemark.log.origin.LogOrigin;
+import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.TopicPartition;
@@ -70,14 +73,20 @@ final class ClosedLog {
         this.store = store;
         this.isImported = isImported;
         this.isOnlyCopy = isOnlyCopy;
+        final Checkpointed stored = store.about(partition);
         if (!isOnlyCopy) {
-            this.origin = LogOrigin.local(LowerBounds.none(fileSystem));
+            this.origin = LogOrigin.original(LowerBounds.none(fileSystem), stored);
         } else if (isNew) {
-            this.origin = LogOrigin.local(LowerBounds.empty(fileSystem, logDir.directory()));
+            this.origin = LogOrigin.original(LowerBounds.empty(fileSystem, logDir.directory()), stored);
         } else {
-            this.origin = LogOrigin.of(fileSystem, store, partition);
+            this.origin = LogOrigin.read(fileSystem, logDir.directory(), stored);
         }
-        this.bounds = origin.bounds();
+        this.bounds = origin.manifest();
+    }
+
+    /** Whether the log has a manifest that it does not keep up to date, or that Kafka has made wrong. */
+    boolean hasUnusedManifest() {
+        return !isOnlyCopy || origin.kind() == LogOrigin.Kind.FROM_KAFKA;
     }
 
     /** Whether the files are a copy that has not been opened yet. */
@@ -104,7 +113,7 @@ final class ClosedLog {
 
     /** A marker that a copy was written over is about the files before it. */
     private boolean isMarked() {
-        return !(origin.isCopy() && origin.needsAdoption())
+        return !origin.isCopy()
                 && fileSystem.exists(LogFile.MISSING.in(logDir.directory()));
     }
 
@@ -116,7 +125,7 @@ final class ClosedLog {
     }
 
     private LastStop lastStop() throws IOException {
-        if (!origin.needsAdoption()) {
+        if (!origin.isForeign()) {
             return store.lastStopOf(partition, logDir.directory());
         }
         // A power failure can keep the manifest of a closed log although the log was opened again.
@@ -198,7 +207,7 @@ final class ClosedLog {
         if (!origin.isForeign() || !bounds.isTied() || !partition.equals(DirectoryLayout.STANDALONE)) {
             return false;
         }
-        if (bounds.get(Bound.CLOSED_BYTES) == 0 && store.copies().wasCopiedWithStore(logDir.directory())) {
+        if (bounds.get(Bound.CLOSED_BYTES) == 0 && origin.isCopy() && origin.store().isTouched()) {
             // Only the file in the data directory is fsynced.
             return false;
         }
@@ -239,7 +248,7 @@ final class ClosedLog {
             bounds.forgetSegments();
         }
         bounds.describe(log.view());
-        if (origin.needsAdoption()) {
+        if (origin.isForeign()) {
             log.flusher().flush();
             adopt(start, log.view().endOffset());
         } else {
@@ -289,7 +298,7 @@ final class ClosedLog {
      */
     private void adopt(long startOffset, long endOffset) throws IOException {
         final long storedStart = store.offsets().logStart(partition);
-        final boolean isFromOneCopy = origin.isLive() && store.copies().wasCopiedWithStore(logDir.directory());
+        final boolean isFromOneCopy = origin.isLive() && origin.store().isTouched();
         if (storedStart > startOffset && !isFromOneCopy && bounds.get(Bound.HOME) == store.homeOf(partition)) {
             warn("the log was restored from an earlier copy, so records that were deleted since are visible again:"
                     + " directory=" + logDir.directory() + ", logStartOffset=" + startOffset + ", before="
@@ -311,7 +320,7 @@ final class ClosedLog {
         MissingMarker.remove(fileSystem, logDir.directory());
         bounds.claim(store.homeOf(partition), store.state().run());
         bounds.storeDurably();
-        origin = LogOrigin.local(bounds);
+        origin = LogOrigin.original(bounds, store.about(partition));
     }
 
     /** Each small file of a live copy may be older or newer than the segments and the manifest. */
@@ -450,7 +459,7 @@ final class ClosedLog {
     /** The sizes in the manifest will be wrong, and the repair makes the evidence permanent. */
     private void beginRepair(LogEvidence evidence) throws IOException {
         bounds.forgetSegments();
-        if (origin.needsAdoption()) {
+        if (origin.isForeign()) {
             final long firstBase = firstBase();
             final long start = origin.isLive() && firstBase != Long.MAX_VALUE
                     ? Math.max(firstBase, evidence.logStart())

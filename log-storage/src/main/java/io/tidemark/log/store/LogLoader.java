@@ -117,12 +117,13 @@ public final class LogLoader {
                 ClosedLog.deletePositionsInStore(fileSystem, storeMetadata, partition);
             }
             directories.make(partition, topicId);
-        } else if (!isOnlyCopy || LogOrigin.isFromKafka(fileSystem, storeMetadata, partition)) {
-            LowerBounds.remove(fileSystem, logDir.directory());
         }
         final boolean isImported = !isNew && layout.isImported(logDir.directory());
         final ClosedLog closed = new ClosedLog(partition, logDir, storeMetadata, isImported, isOnlyCopy, isNew);
         if (!isNew) {
+            if (closed.hasUnusedManifest()) {
+                LowerBounds.remove(fileSystem, logDir.directory());
+            }
             removeStaleFiles(closed, logDir.directory());
         }
         if (isOnlyCopy && !isNew) {

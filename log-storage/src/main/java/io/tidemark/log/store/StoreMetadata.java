@@ -1,5 +1,9 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.origin.Checkpointed;
+import io.tidemark.log.origin.LogOrigin;
+import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.CopyEvidence;
 import io.tidemark.log.LogFeature;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.StorageIdentity;
@@ -17,7 +21,6 @@ import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.retention.WallClockHistory;
 import io.tidemark.log.state.StoreClock;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -30,8 +33,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.UUID;
-import java.util.zip.CRC32C;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
@@ -49,11 +50,11 @@ public final class StoreMetadata {
     private final StoreFiles files;
     private final StoreClock clock;
     private final OffsetCheckpoints offsets;
+    private final StoreState stateAtOpen;
     private final CopyDetector copies;
     private final String bootId;
     private final String mountId;
     private final boolean isMachineSame;
-    private final boolean isFirstUse;
     private final boolean hasMachineEnded;
     private final boolean recordsImports;
     private final @Nullable Set<String> unrecoveredAtStop;
@@ -96,7 +97,8 @@ public final class StoreMetadata {
         this.mountId = fileSystem.mountId(directory);
         this.identity = files.openIdentity();
         this.state = files.readState();
-        this.copies = new CopyDetector(fileSystem, directory, state, isBrokers());
+        this.stateAtOpen = state;
+        this.copies = new CopyDetector(fileSystem, directory, state.copy());
         this.isMachineSame = state.isSameMachine(bootId, mountId);
         this.clock = new StoreClock(
                 epochClock, nanoClock, state.clock(), !bootId.isEmpty() && bootId.equals(state.bootId()));
@@ -106,7 +108,6 @@ public final class StoreMetadata {
             closedSizes.putAll(stop.sizes());
         }
         final boolean isNew = state.equals(StoreState.NEW);
-        this.isFirstUse = isNew;
         // Directories in a new one were imported, and their shutdown state is unknown.
         final List<Path> found = isNew && stop == null ? directoriesIn(fileSystem, directory) : List.of();
         this.hasMachineEnded = stop == null && (isNew ? !found.isEmpty() : !isMachineSame || state.machineEnded());
@@ -178,27 +179,30 @@ public final class StoreMetadata {
         return orphaned.contains(partition);
     }
 
-    /** Whether a log was brought here before any store had used the data directory. */
-    synchronized boolean isMovedIn(TopicPartition partition) {
-        return isFirstUse && !offsets.hasOwnRecoveryPoints() && !opened.contains(partition);
+    /** Returns what is stored under the name of a log that is not open. */
+    synchronized Checkpointed about(TopicPartition partition) {
+        final StoreState before = opened.contains(partition) ? state : stateAtOpen;
+        return new Checkpointed(
+                before,
+                copies.isTouched(),
+                before.equals(StoreState.NEW) && !offsets.hasOwnRecoveryPoints(),
+                homeOf(partition),
+                offsets.isCheckpointed(partition),
+                offsets.logStart(partition),
+                offsets.recoveryPoint(partition),
+                isClean(partition),
+                closedSizeBytes(partition));
     }
 
-    CopyDetector copies() {
-        return copies;
-    }
-
-    /** Returns what the manifest of a log says while the log has this name in this data directory. */
     synchronized long homeOf(TopicPartition partition) {
-        final CRC32C name = new CRC32C();
-        name.update(partition.toString().getBytes(StandardCharsets.UTF_8));
-        final UUID id = identity.directoryId();
-        return (id.getMostSignificantBits() ^ id.getLeastSignificantBits() ^ name.getValue()) & Long.MAX_VALUE;
+        return LowerBounds.homeOf(identity.directoryId(), partition);
     }
 
     /** Whether the checkpoints and the clean shutdown marker may be about other files than those that a log has now. */
     private boolean isForeign(TopicPartition partition) {
         try {
-            return !isBrokers() && LogOrigin.of(fileSystem, this, partition).needsAdoption();
+            final Path logDir = directory.resolve(partition.toString());
+            return !isBrokers() && LogOrigin.read(fileSystem, logDir, about(partition)).isForeign();
         } catch (final IOException | StorageException e) {
             // The open of the log reports it.
             return true;
@@ -404,6 +408,8 @@ public final class StoreMetadata {
     private void begin(
             long run, long incarnation, long intactSince, long storedSince, boolean lossPossible, long copiedAt)
             throws IOException {
+        // The store itself rewrites the identity file when it is bound.
+        final long placedMs = Math.max(copies.placedMs(), fileSystem.statusChangedMs(LogFile.META.in(directory)));
         final StoreState begun = new StoreState(
                 run,
                 incarnation,
@@ -415,13 +421,13 @@ public final class StoreMetadata {
                 mountId,
                 state.controllerEpoch(),
                 clock.checkpoint(),
-                copies.evidence(copiedAt, isBrokers() || incarnation >= 0),
+                new CopyEvidence(placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.manifestsSince()),
                 recordsImports,
                 state.lostLogs(),
                 state.features());
         // Earlier releases drop this field, and list no features. A log that opens lists its own archive.
         final boolean followsEarlierRelease =
-                !isBrokers() && state.copy().manifests().sinceRun() < 0;
+                !isBrokers() && state.copy().manifestsSince() < 0;
         final StoreState next =
                 followsEarlierRelease ? StoreFeatures.withFoundArchives(fileSystem, directory, begun) : begun;
         offsets.beginRun();

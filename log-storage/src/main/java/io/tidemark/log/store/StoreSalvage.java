@@ -1,5 +1,9 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.origin.Checkpointed;
+import io.tidemark.log.origin.LogOrigin;
+import io.tidemark.log.origin.StaleFiles;
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
@@ -17,7 +21,6 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.recovery.StaleFiles;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentDirectory;
@@ -140,11 +143,9 @@ public final class StoreSalvage {
         final Path path = logDirectory.toAbsolutePath().normalize();
         final TopicPartition partition = LogDirectories.parse(String.valueOf(path.getFileName()));
         try {
-            final StaleFiles stale = StaleFiles.find(
-                    fileSystem,
-                    path,
-                    StaleFiles.Facts.read(
-                            fileSystem, path, Objects.requireNonNullElse(partition, DirectoryLayout.STANDALONE)));
+            final Checkpointed stored = new StoreView(fileSystem, path.resolveSibling(""))
+                    .about(Objects.requireNonNullElse(partition, DirectoryLayout.STANDALONE));
+            final StaleFiles stale = StaleFiles.find(fileSystem, path, LogOrigin.read(fileSystem, path, stored));
             final Set<Path> all = new TreeSet<>(stale.segments());
             all.addAll(stale.others());
             return all;

@@ -27,12 +27,11 @@ record Comparison(Claim claim, @Nullable Manifest known, long endOffset, LocalSt
     }
 
     /**
-     * Whether the log may catch up without an operator. Files that look like the original's may be a snapshot of a log
-     * that is still running, unless they lack records that they once had.
+     * Whether the log may catch up without an operator. Its files may be a copy of a log that is still running, unless
+     * they lack records that they once had.
      */
     boolean mayCatchUp(Manifest found) {
-        return claim.origin() == Origin.REPLACEMENT
-                || (known != null && endOffset < known.endOffset() && claim.isOwnWork(found, known));
+        return known != null && endOffset < known.endOffset() && claim.isOwnWork(found, known);
     }
 
     /** Whether the log and the archive have the same records at the offsets that both have reached. */

@@ -54,10 +54,7 @@ public final class Reclaim {
         return new Comparison(claim, directory.known(), local.flushedOffset(), local, directory);
     }
 
-    /**
-     * Claims without an operator. Before that, a backup in the original's place and a log that has lost its tail catch
-     * up.
-     */
+    /** Claims without an operator. Before that, a log that has lost its tail catches up. */
     public Manifest.Stored resume() throws IOException {
         final Manifest.Stored stored = Manifest.read(claim.store());
         final Comparison before = comparison();

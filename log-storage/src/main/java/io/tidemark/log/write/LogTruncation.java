@@ -239,7 +239,9 @@ public final class LogTruncation {
             new TruncationMarker(active.baseOffset(), position).prepare(fileSystem, markerOf(split));
         }
         if (context.isStandalone()) {
-            TruncationHistory.prepare(fileSystem, context.files().directory(), active.baseOffset());
+            TruncationHistory.read(fileSystem, context.files().directory())
+                    .with(active.baseOffset())
+                    .prepare(fileSystem, context.files().directory());
         }
     }
 

@@ -32,6 +32,7 @@ class ForwardingFileSystemTest {
             "inode",
             "accessHash",
             "hasStableFileKeys",
+            "hasStableInodes",
             "usableBytes",
             "totalBytes",
             "newId",

@@ -201,7 +201,7 @@ final class ArchiveModel {
         if (dice < 2 && !hasOneWriter) {
             open(log.copy(dice == 0 ? Origin.CLONE : Origin.ORIGINAL));
         } else if (dice < 5 || backups.isEmpty()) {
-            backups.add(log.copy(Origin.REPLACEMENT));
+            backups.add(log.copy(Origin.COPY));
         } else {
             logs.remove(log);
             open(backups.remove(random.nextInt(backups.size())));
@@ -379,7 +379,7 @@ final class ArchiveModel {
 
     private Manifest.Stored claim(ModelLog log, ObjectStore client) throws IOException {
         final Claim claim = claimOf(log, client);
-        if (mutant == Mutant.CATCH_UP_PAST_REMOVED_TOMBSTONES && log.origin == Origin.REPLACEMENT) {
+        if (mutant == Mutant.CATCH_UP_PAST_REMOVED_TOMBSTONES && log.origin == Origin.COPY) {
             catchUpWithoutChecks(log);
         }
         return switch (mutant) {

@@ -5,7 +5,6 @@ import io.tidemark.log.io.ObjectStore;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
@@ -81,15 +80,6 @@ public final class StoreLocation {
         } catch (final IOException missing) {
             final Path parent = path.getParent();
             return parent == null ? path : resolved(parent).resolve(path.getFileName());
-        }
-    }
-
-    /** Returns the name of this machine or container without asking a name server. Empty except on Linux. */
-    public static String hostName() {
-        try {
-            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-        } catch (final IOException unknown) {
-            return "";
         }
     }
 

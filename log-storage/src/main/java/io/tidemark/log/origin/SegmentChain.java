@@ -1,5 +1,6 @@
-package io.tidemark.log.recovery;
+package io.tidemark.log.origin;
 
+import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
@@ -8,7 +9,7 @@ import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.recovery.CandidateSegment.End;
+import io.tidemark.log.origin.CandidateSegment.End;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,7 +92,10 @@ final class SegmentChain {
 
     private final SegmentDirectory logDir;
     private final FileSystem fileSystem;
-    private final StaleFiles.Facts facts;
+    private final LogOrigin origin;
+    private final boolean isReplica;
+    /** The size in the data directory's clean shutdown marker, 0 if it has none. */
+    private final long closedBytes;
     private final long lastSegment;
     private final NavigableMap<Long, CandidateSegment> files = new TreeMap<>();
     private final Set<Long> truncated = new TreeSet<>();
@@ -106,18 +110,20 @@ final class SegmentChain {
     /** Whether a segment without a summary is read. */
     private boolean isThorough;
 
-    SegmentChain(SegmentDirectory logDir, StaleFiles.Facts facts) {
+    SegmentChain(SegmentDirectory logDir, LogOrigin origin, boolean isReplica) {
         this.logDir = logDir;
         this.fileSystem = logDir.fileSystem();
-        this.facts = facts;
-        this.lastSegment = facts.manifest().get(Bound.LAST_SEGMENT);
+        this.origin = origin;
+        this.isReplica = isReplica;
+        this.closedBytes = origin.store().closedBytes();
+        this.lastSegment = origin.manifest().get(Bound.LAST_SEGMENT);
     }
 
     /** Returns null if nothing speaks for stale files among the entries of the directory. */
     @Nullable
     Result find(List<Path> entries) throws IOException {
         final NavigableMap<Long, Path> paths = segmentsIn(entries);
-        if (paths.isEmpty() || (paths.size() == 1 && !facts.isCopy() && merging.isEmpty())) {
+        if (paths.isEmpty() || (paths.size() == 1 && !origin.isCopy() && merging.isEmpty())) {
             return null;
         }
         final Chain all = new Chain(Map.of());
@@ -127,22 +133,22 @@ final class SegmentChain {
             final CandidateSegment file = new CandidateSegment(logDir, path.getValue(), path.getKey(), next);
             files.put(file.base, file);
             all.add(file);
-            hasOddEmptyFile |= file.size == 0 && file.base != facts.flushedOffset();
+            hasOddEmptyFile |= file.size == 0 && file.base != origin.flushedOffset();
         }
-        if (facts.isClosedSize(all.bytes) && !hasOddEmptyFile) {
+        if (isClosedSize(all.bytes) && !hasOddEmptyFile) {
             return resultOf(all, true);
         }
-        if (facts.isReplica() && all.bytes < facts.closedBytes()) {
+        if (isReplica && all.bytes < closedBytes) {
             return null;
         }
-        isThorough = facts.isCopy() || (facts.closedBytes() > 0 && all.bytes >= facts.closedBytes());
+        isThorough = origin.isCopy() || (closedBytes > 0 && all.bytes >= closedBytes);
         truncations = readTruncations();
         readMarkers();
         final Chain recorded = findRecorded();
         if (recorded != null) {
             return resultOf(recorded, true);
         }
-        return facts.isReplica() ? null : resultOf(findLikeliest(), false);
+        return isReplica ? null : resultOf(findLikeliest(), false);
     }
 
     private NavigableMap<Long, Path> segmentsIn(List<Path> entries) {
@@ -164,9 +170,9 @@ final class SegmentChain {
     }
 
     private @Nullable Chain findRecorded() throws IOException {
-        final SegmentsHash hash = facts.manifest().segmentsHash();
+        final SegmentsHash hash = origin.manifest().segmentsHash();
         final Chain closed = findClosed();
-        if (closed != null || !facts.isCopy() || !hash.isKnown()) {
+        if (closed != null || !origin.isCopy() || !hash.isKnown()) {
             return closed;
         }
         // Stale files can also form the chain from before the latest compaction.
@@ -176,10 +182,10 @@ final class SegmentChain {
 
     /** Tries each segment that may be the first. The checkpoint of the log start can be stale or behind. */
     private @Nullable Chain findClosed() throws IOException {
-        if (!isThorough || (facts.closedBytes() == 0 && facts.manifest().get(Bound.CLOSED_BYTES) == 0)) {
+        if (!isThorough || (closedBytes == 0 && origin.manifest().get(Bound.CLOSED_BYTES) == 0)) {
             return null;
         }
-        final long start = Math.max(facts.logStart(), facts.manifest().get(Bound.LOG_START));
+        final long start = Math.max(origin.logStart(), origin.manifest().get(Bound.LOG_START));
         long previousEnd = -1;
         for (final CandidateSegment first : files.values()) {
             if (first.base != previousEnd || first.base <= start || truncations.hasEnd(first.base)) {
@@ -187,8 +193,8 @@ final class SegmentChain {
                     final Chain chain =
                             follow(new Chain(overlap == Overlap.SKIP ? Map.of() : likelyCuts), first, overlap);
                     final End end = endOf(fileAt(chain.bases.last()));
-                    final boolean endsAtFlush = end.offset() == facts.flushedOffset() || !end.isWhole();
-                    if (!chain.hasGap && facts.isClosedSize(chain.bytes) && endsAtFlush) {
+                    final boolean endsAtFlush = end.offset() == origin.flushedOffset() || !end.isWhole();
+                    if (!chain.hasGap && isClosedSize(chain.bytes) && endsAtFlush) {
                         return chain;
                     }
                 }
@@ -203,7 +209,7 @@ final class SegmentChain {
         final List<Long> tried = markers.headMap(below).keySet().stream()
                 .limit(TRIED_MARKERS_MAX)
                 .toList();
-        for (final CandidateSegment first : firstCandidates(facts.logStart())) {
+        for (final CandidateSegment first : firstCandidates(origin.logStart())) {
             for (int applied = 0; applied < 1 << tried.size(); applied++) {
                 final Chain chain = new Chain(cutsOf(tried, applied, below));
                 CandidateSegment file = first;
@@ -226,7 +232,7 @@ final class SegmentChain {
             final long end = marker.getValue().endOffset();
             // A truncation that is later than the hash has removed unflushed batches only.
             final boolean isPossible = base < below
-                    || (end >= facts.flushedOffset()
+                    || (end >= origin.flushedOffset()
                             && end < endOf(fileAt(base)).offset());
             final int bit = tried.indexOf(base);
             if (bit >= 0 ? (applied >> bit & 1) != 0 : isPossible && likelyCuts.containsKey(base)) {
@@ -251,9 +257,9 @@ final class SegmentChain {
 
     /** Two segments hold the log start if one of them is stale. Only compaction makes the lower one the newer. */
     private Chain findLikeliest() throws IOException {
-        final long bound = facts.manifest().get(Bound.LOG_START);
+        final long bound = origin.manifest().get(Bound.LOG_START);
         final long start =
-                facts.isCopy() && files.containsKey(bound) ? Math.max(bound, facts.logStart()) : facts.logStart();
+                origin.isCopy() && files.containsKey(bound) ? Math.max(bound, origin.logStart()) : origin.logStart();
         final List<CandidateSegment> candidates = firstCandidates(start);
         final CandidateSegment floor = candidates.get(0);
         Chain best = follow(new Chain(likelyCuts), floor, Overlap.SKIP_IF_EXPLAINED);
@@ -277,7 +283,7 @@ final class SegmentChain {
     }
 
     private int rankOf(Chain chain) {
-        return (facts.manifest().isTied() && chain.bases.contains(lastSegment) ? 4 : 0) + (chain.hasGap ? 0 : 2);
+        return (origin.manifest().isTied() && chain.bases.contains(lastSegment) ? 4 : 0) + (chain.hasGap ? 0 : 2);
     }
 
     private Chain follow(Chain chain, CandidateSegment from, Overlap overlap) throws IOException {
@@ -302,10 +308,10 @@ final class SegmentChain {
         if (next == null) {
             return null;
         }
-        final boolean isAtClose = end == facts.flushedOffset() && facts.isClosedSize(chain.bytes);
+        final boolean isAtClose = end == origin.flushedOffset() && isClosedSize(chain.bytes);
         if (next.base == end) {
             // A manifest can be older than a roll at exactly its end, but the marker of a clean close cannot.
-            final boolean isClosed = isAtClose && chain.bytes == facts.closedBytes() && next.size > 0;
+            final boolean isClosed = isAtClose && chain.bytes == closedBytes && next.size > 0;
             // A segment is trimmed before the next one is written.
             return isClosed || (!isCut && wasActive(file) && endOf(file).hasZeroTail()) ? null : next;
         }
@@ -321,7 +327,7 @@ final class SegmentChain {
         final End end = endOf(file);
         // If a truncation started the other segment, the batches from its base on are a dead tail.
         final boolean isExplained =
-                (isCompacted && files.containsKey(end.offset())) || (facts.isCopy() && !truncations.hasEnd(base));
+                (isCompacted && files.containsKey(end.offset())) || (origin.isCopy() && !truncations.hasEnd(base));
         return switch (overlap) {
             case SKIP -> true;
             case SKIP_IF_SOUND -> base < end.soundBelow();
@@ -332,30 +338,30 @@ final class SegmentChain {
     /** Whether a segment was the last one when it was copied, and has all that was flushed then. */
     private boolean wasActive(CandidateSegment file) throws IOException {
         final End end = endOf(file);
-        final boolean isIdle = facts.manifest().isTied() && end.offset() == facts.flushedOffset();
-        return facts.isCopy()
+        final boolean isIdle = origin.manifest().isTied() && end.offset() == origin.flushedOffset();
+        return origin.isCopy()
                 && file.base >= lastSegment
                 && end.isWhole()
-                && end.offset() >= facts.flushedOffset()
+                && end.offset() >= origin.flushedOffset()
                 && (end.hasZeroTail() || isIdle);
     }
 
     private Result resultOf(Chain chain, boolean isRecorded) throws IOException {
-        final boolean isClosed = facts.isClosedSize(chain.bytes);
+        final boolean isClosed = isClosedSize(chain.bytes);
         final Map<Long, Boolean> stale = new TreeMap<>();
         for (final CandidateSegment file : files.values()) {
             final Long before = chain.bases.floor(file.base);
             if (before == null) {
                 final long deletedBelow = Math.min(
-                        facts.logStart(),
-                        isClosed ? chain.bases.first() : facts.manifest().get(Bound.LOG_START));
+                        origin.logStart(),
+                        isClosed ? chain.bases.first() : origin.manifest().get(Bound.LOG_START));
                 stale.put(file.base, endOf(file).offset() <= deletedBelow);
             } else if (before != file.base && !isBeingMerged(file, before, chain)) {
                 stale.put(file.base, false);
             }
         }
         final List<Path> unused = truncated.stream()
-                .filter(base -> facts.isCopy() && !chain.cuts.containsKey(base))
+                .filter(base -> origin.isCopy() && !chain.cuts.containsKey(base))
                 .filter(base -> isClosed || markers.containsKey(base))
                 .map(base -> logDir.path(base, LogFile.TRUNCATED))
                 .toList();
@@ -366,7 +372,7 @@ final class SegmentChain {
     private boolean isBeingMerged(CandidateSegment file, long into, Chain chain) throws IOException {
         return merging.contains(into)
                 && into != chain.bases.last()
-                && !(facts.isCopy() && facts.isClosedSize(chain.bytes))
+                && !(origin.isCopy() && isClosedSize(chain.bytes))
                 && file.base < MergeMarker.endOffsetOf(logDir, into);
     }
 
@@ -374,10 +380,7 @@ final class SegmentChain {
     private TruncationHistory readTruncations() throws IOException {
         final Path history = LogFile.TRUNCATIONS.in(logDir.directory());
         final Path id = LogFile.PARTITION_METADATA.in(logDir.directory());
-        final boolean isOfEarlierLog = facts.isCopy()
-                && fileSystem.exists(history)
-                && fileSystem.exists(id)
-                && fileSystem.lastModifiedMs(history) < fileSystem.lastModifiedMs(id);
+        final boolean isOfEarlierLog = origin.isCopy() && OriginEvidence.isOlder(fileSystem, history, id);
         return isOfEarlierLog ? TruncationHistory.EMPTY : TruncationHistory.read(fileSystem, logDir.directory());
     }
 
@@ -394,7 +397,7 @@ final class SegmentChain {
                 continue;
             }
             markers.put(base, marker);
-            if (!facts.isCopy()
+            if (!origin.isCopy()
                     || !(file.hasBatchAcross(marker.sizeBytes()) || seemsRewritten(file, marker.endOffset()))) {
                 likelyCuts.put(base, marker);
             }
@@ -407,12 +410,17 @@ final class SegmentChain {
         if (end <= truncatedTo) {
             return false;
         }
-        if (facts.manifest().isTied() && file.base == lastSegment) {
-            return truncatedTo < facts.flushedOffset() && end >= facts.flushedOffset();
+        if (origin.manifest().isTied() && file.base == lastSegment) {
+            return truncatedTo < origin.flushedOffset() && end >= origin.flushedOffset();
         }
         return files.containsKey(end)
                 && (!files.containsKey(truncatedTo)
                         || CleanerCheckpoint.read(logDir, 0).cleanedOffset() > truncatedTo);
+    }
+
+    /** Whether segments of this total size are those of a clean close. */
+    private boolean isClosedSize(long bytes) {
+        return bytes > 0 && (bytes == closedBytes || bytes == origin.manifest().get(Bound.CLOSED_BYTES));
     }
 
     private End endOf(CandidateSegment file) throws IOException {

@@ -1,4 +1,4 @@
-package io.tidemark.log.store;
+package io.tidemark.log.origin;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
@@ -16,9 +16,9 @@ import java.nio.file.Path;
  * @param baseOffset that of the last segment, -1 if there is none
  * @param logBytes the size of all segment files
  */
-record LastSegment(FileSystem fileSystem, Path directory, long baseOffset, long logBytes) {
+public record LastSegment(FileSystem fileSystem, Path directory, long baseOffset, long logBytes) {
 
-    static LastSegment in(FileSystem fileSystem, Path directory) throws IOException {
+    public static LastSegment in(FileSystem fileSystem, Path directory) throws IOException {
         long last = -1;
         long bytes = 0;
         for (final Path file : fileSystem.list(directory)) {
@@ -27,16 +27,6 @@ record LastSegment(FileSystem fileSystem, Path directory, long baseOffset, long 
             bytes += base < 0 ? 0 : fileSystem.sizeOf(file);
         }
         return new LastSegment(fileSystem, directory, last, bytes);
-    }
-
-    boolean has(LogFile kind) {
-        return baseOffset >= 0 && fileSystem.exists(directory.resolve(kind.nameAt(baseOffset)));
-    }
-
-    boolean hasAnyFileOf(long base) {
-        return base == baseOffset
-                || LogFile.OF_SEGMENT.stream()
-                        .anyMatch(kind -> fileSystem.exists(directory.resolve(kind.nameAt(base))));
     }
 
     /** Whether it ends with space that was allocated for appends, which a clean close removes. */

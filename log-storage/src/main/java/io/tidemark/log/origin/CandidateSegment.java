@@ -1,4 +1,4 @@
-package io.tidemark.log.recovery;
+package io.tidemark.log.origin;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
