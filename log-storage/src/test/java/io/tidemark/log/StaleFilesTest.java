@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import org.junit.jupiter.api.function.Executable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @EnabledOnOs(OS.LINUX)
 class StaleFilesTest {
-    private static final String UNCONFIRMED = "does not confirm which segments are current";
+    private static final String UNCONFIRMED = "has not recorded which are current";
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -125,8 +126,7 @@ class StaleFilesTest {
         final String files = Directories.describe(backup);
         final String where =
                 what + ": " + files.replaceAll("\\S+\\.(\\w*index|snapshot|reserve/\\d+):\\d+ |log-0/|0{17}", "");
-        try (Warnings warnings = new Warnings();
-                ReadOnlyLog log = Log.openReadOnly(backup);
+        try (ReadOnlyLog log = Log.openReadOnly(backup);
                 ReadOnlyTail tail = log.tail(log.logStartOffset())) {
             final List<String> records = new ArrayList<>();
             for (var next = tail.next(Duration.ZERO); next.isPresent(); next = tail.next(Duration.ZERO)) {
@@ -136,7 +136,6 @@ class StaleFilesTest {
                     expected,
                     new Content(log.logStartOffset(), log.logEndOffset(), records, expected.positions()),
                     "read-only, " + where);
-            assertEquals(0, warnings.count(UNCONFIRMED), where);
         }
         assertEquals(List.of(), Log.verify(backup).problems(), "verify, " + where);
         assertEquals(files, Directories.describe(backup));
@@ -273,15 +272,16 @@ class StaleFilesTest {
     }
 
     @Test
-    void shouldWarnAReaderIfNothingConfirmsTheSegments() throws Exception {
+    void shouldRejectACopyIfNothingConfirmsItsSegments() throws Exception {
         final Path data = root.resolve("data");
         final Path backup = root.resolve("backup");
         backUpAroundCompaction(data, backup);
         Files.delete(segmentsOf(backup).get(segmentsOf(backup).size() - 2));
-        try (Warnings warnings = new Warnings()) {
-            Log.openReadOnly(backup).close();
-            assertEquals(1, warnings.count(UNCONFIRMED, "empty directory"));
+        for (final Executable open : List.<Executable>of(() -> Log.openReadOnly(backup), () -> Log.open(backup))) {
+            final String error = assertThrows(CorruptLogException.class, open).getMessage();
+            assertTrue(error.contains(UNCONFIRMED) && error.contains("empty directory"), error);
         }
+        assertTrue(Log.verify(backup).problems().toString().contains(UNCONFIRMED));
         Directories.deleteAll(backup);
         copyOver(data, backup);
         try (Log log = Log.openSingleWriter(data, config(true))) {

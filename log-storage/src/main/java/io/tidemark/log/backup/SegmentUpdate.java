@@ -221,21 +221,20 @@ final class SegmentUpdate {
         if (old == null || next == null || keptEnd <= log.startOffset() || !next.getValue().isStaged()) {
             return true;
         }
-        if (mayBeCompacted(log, next.getValue().nextBase())) {
-            return log.truncations().lowestEndSince(previous.generation()) >= keptEnd;
-        }
         final OptionalInt before = checksumBelow(old.getValue(), keptEnd);
         final OptionalInt now = checksumBelow(next.getValue(), keptEnd);
-        return before.isEmpty() || now.isEmpty() || before.equals(now);
+        return before.isPresent() && now.isPresent()
+                ? before.equals(now)
+                : log.truncations().lowestEndSince(previous.generation()) >= keptEnd;
     }
 
-    /** Returns that of the first batch which reaches an offset. A corrupt batch and a salvaged one prove nothing. */
+    /** Returns that of the batch before an offset, unless that batch is compacted, salvaged or corrupt. */
     private OptionalInt checksumBelow(Part part, long offset) throws IOException {
         try (FileHandle file = fileSystem.open(part.file(), OpenMode.READ)) {
             final BatchScanner batch = new BatchScanner(file, 0, part.end().position(), true);
-            while (batch.next()) {
-                if (batch.lastOffset() + 1 >= offset) {
-                    return batch.isLost() ? OptionalInt.empty() : OptionalInt.of(batch.storedChecksum());
+            while (batch.next() && batch.baseOffset() < offset) {
+                if (batch.lastOffset() + 1 >= offset && !batch.isCompacted() && !batch.isLost()) {
+                    return OptionalInt.of(batch.storedChecksum());
                 }
             }
             return OptionalInt.empty();

@@ -65,11 +65,6 @@ public final class TruncationHistory {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Whether a truncation left the log at this offset, and no later one went below it. */
-    public boolean hasEnd(long offset) {
-        return entries.stream().anyMatch(entry -> entry.endOffset() == offset);
-    }
-
     /** Adds a truncation. Beyond the size limit the two oldest entries merge, which can only report too much. */
     public TruncationHistory with(long endOffset) {
         final long generation = generation() + 1;

@@ -1,5 +1,8 @@
 package io.tidemark.log.origin;
 
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.checkpoint.TruncationMarker;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.segment.BatchScanner;
@@ -21,20 +24,24 @@ final class CandidateSegment {
 
     final long base;
     final long size;
+    /** Whether its truncation marker applies, if it has one. */
+    final boolean mayBeCut;
+
     private final SegmentDirectory logDir;
     private final Path path;
     private final long nextBase;
     private @Nullable End end;
 
-    CandidateSegment(SegmentDirectory logDir, Path path, long base, long nextBase) throws IOException {
+    CandidateSegment(SegmentDirectory logDir, Path path, long base, long nextBase, boolean mayBeCut) throws IOException {
         this.logDir = logDir;
         this.path = path;
         this.base = base;
         this.nextBase = nextBase;
+        this.mayBeCut = mayBeCut;
         this.size = logDir.fileSystem().sizeOf(path);
     }
 
-    /** Without a summary, the file is read if {@code isThorough}, and is otherwise taken to reach the next one. */
+    /** Returns the end of the whole file. Without a summary, it is read if {@code isThorough}. */
     End end(boolean isThorough) throws IOException {
         End found = end;
         if (found == null) {
@@ -42,31 +49,41 @@ final class CandidateSegment {
             if (summarized >= 0) {
                 // The summary's checksum covers the last offset.
                 found = new End(summarized, summarized, true, false);
-            } else if (isThorough) {
-                found = scan(0);
-            }
-            if (found == null) {
-                found = new End(nextBase, 0, false, false);
+            } else {
+                found = isThorough ? scan() : new End(nextBase, 0, false, false);
             }
             end = found;
         }
         return found;
     }
 
-    boolean hasBatchAcross(long position) throws IOException {
-        return scan(position) == null;
+    /** The same after the cut of its truncation marker. */
+    End liveEnd(boolean isThorough) throws IOException {
+        final TruncationMarker cut = cut();
+        return cut == null ? end(isThorough) : new End(cut.endOffset(), cut.endOffset(), false, false);
     }
 
-    /** Reads the valid batches. Returns null if one of them lies across the position {@code boundary}. */
-    private @Nullable End scan(long boundary) throws IOException {
+    long liveSize() throws IOException {
+        final TruncationMarker cut = cut();
+        return cut == null ? size : cut.sizeBytes();
+    }
+
+    private @Nullable TruncationMarker cut() throws IOException {
+        try {
+            final TruncationMarker marker =
+                    mayBeCut ? TruncationMarker.read(logDir.fileSystem(), logDir.path(base, LogFile.TRUNCATED)) : null;
+            return marker != null && marker.sizeBytes() < size ? marker : null;
+        } catch (final CorruptLogException reportedByRecovery) {
+            return null;
+        }
+    }
+
+    private End scan() throws IOException {
         try (FileHandle handle = logDir.fileSystem().open(path, OpenMode.READ)) {
             final BatchScanner scanner = new BatchScanner(handle, 0, size, true);
             long offset = base;
             long soundBelow = base;
             while (scanner.next() && scanner.baseOffset() >= offset) {
-                if (scanner.position() < boundary && boundary < scanner.position() + scanner.sizeInBytes()) {
-                    return null;
-                }
                 // Wherever this batch belongs, it starts after the one before it.
                 soundBelow = offset + (scanner.lastOffset() + 1 - scanner.baseOffset());
                 offset = scanner.lastOffset() + 1;

@@ -1,5 +1,8 @@
 package io.tidemark.log.origin;
 
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.checkpoint.FileIdentity;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
@@ -10,6 +13,7 @@ import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param segments stale segments that may hold records which exist nowhere else
  * @param others segments whose records were all deleted, and files that hold no records
- * @param isUnconfirmed whether a copy has several chains of segments, and the log has recorded none of them
+ * @param isUnconfirmed whether several segments have offsets of the log, and nothing says which are current. Only a
+ *     salvage may then choose
  */
 public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfirmed) {
     public static final StaleFiles NONE = new StaleFiles(Set.of(), Set.of(), false);
@@ -29,52 +34,86 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
     /**
      * Changes no file.
      *
-     * @param isReplica whether the log keeps no history of truncations, so that only its size is evidence
+     * @param isReplica whether a leader can replace the log, so that it is only searched after a clean close
      */
     public static StaleFiles find(SegmentDirectory logDir, LogOrigin origin, boolean isReplica) throws IOException {
         if (isReplica && origin.store().closedBytes() == 0) {
             return NONE;
         }
         final List<Path> entries = logDir.fileSystem().list(logDir.directory());
-        final SegmentChain.@Nullable Result chain = new SegmentChain(logDir, origin, isReplica).find(entries);
-        if (chain == null) {
+        final NavigableMap<Long, CandidateSegment> files = SegmentChain.filesIn(logDir, entries, origin);
+        final SegmentChain.@Nullable Result chain = files.isEmpty() ? null : new SegmentChain(files, origin).find();
+        if (chain == null || (isReplica && !chain.isRecorded())) {
             return NONE;
         }
+        // Whether all records of each stale segment were deleted.
+        final Map<Long, Boolean> stale = new TreeMap<>();
+        final boolean wasOpen = origin.isLive() && origin.manifest().get(Bound.CLOSED_BYTES) == 0;
+        boolean hasChoice = false;
+        for (final CandidateSegment file : files.values()) {
+            final Long before = chain.current().floorKey(file.base);
+            // In the original files, retention deletes the segments below the log start.
+            if (before == null && (origin.isCopy() || chain.isClosed())) {
+                final long end = file.liveEnd(true).offset();
+                stale.put(file.base, end <= Math.min(origin.logStart(), chain.current().firstKey()));
+                hasChoice |= end > Math.max(origin.logStart(), chain.current().firstKey());
+            } else if (before != null && before != file.base && !isBeingMerged(logDir, file.base, before, chain)) {
+                stale.put(file.base, false);
+                // A merge during a copy leaves its sources too. The open checks that no key is missing.
+                hasChoice |= !wasOpen || before.equals(chain.current().lastKey());
+            }
+        }
         final Set<Path> segments = new TreeSet<>();
-        final Set<Path> others = new TreeSet<>(chain.staleMarkers());
+        final Set<Path> others = new TreeSet<>();
         for (final Path file : entries) {
             final String name = file.getFileName().toString();
             final long base = Math.max(LogFile.SEGMENT.offsetOf(name), LogFile.SALVAGED.offsetOf(name));
-            if (chain.stale().containsKey(base)) {
-                (chain.stale().get(base) ? others : segments).add(file);
-            } else if (isStale(name, chain, origin) && !logDir.fileSystem().isDirectory(file)) {
+            if (stale.containsKey(base)) {
+                (stale.get(base) ? others : segments).add(file);
+            } else if (isStale(name, stale.keySet(), chain, origin) && !logDir.fileSystem().isDirectory(file)) {
                 others.add(file);
             }
         }
-        final boolean hasChoice = !segments.isEmpty() || !chain.staleMarkers().isEmpty();
-        return new StaleFiles(segments, others, origin.isCopy() && hasChoice && !chain.isRecorded());
+        return new StaleFiles(segments, others, hasChoice && !chain.isRecorded());
     }
 
-    private static boolean isStale(String name, SegmentChain.Result chain, LogOrigin origin) {
+    /** Recovery deletes the sources of an interrupted compaction, after it has verified the new segment. */
+    private static boolean isBeingMerged(SegmentDirectory logDir, long base, long into, SegmentChain.Result chain)
+            throws IOException {
+        return !chain.isClosed()
+                && into != chain.current().lastKey()
+                && logDir.fileSystem().exists(logDir.path(into, LogFile.MERGE))
+                && base < MergeMarker.endOffsetOf(logDir, into);
+    }
+
+    private static boolean isStale(String name, Set<Long> stale, SegmentChain.Result chain, LogOrigin origin) {
         final LogFile kind = LogFile.inLogDirectory(name);
         if (kind == null) {
             return false;
         }
-        final NavigableSet<Long> current = chain.current();
+        final NavigableSet<Long> current = chain.current().navigableKeySet();
         final long offset = kind.place() == LogFile.Place.AFTER_OFFSET ? kind.offsetOf(name) : -1;
+        final CandidateSegment segment = chain.current().get(offset);
         final boolean isClosedCopy = origin.isCopy() && chain.isClosed();
         return switch (kind) {
-            case INDEX, TIME_INDEX, SUMMARY, TRUNCATED -> chain.stale().containsKey(offset);
+            case INDEX, TIME_INDEX, SUMMARY -> stale.contains(offset);
+            case TRUNCATED -> isClosedCopy || stale.contains(offset) || (segment != null && !segment.mayBeCut);
             case SNAPSHOT ->
-                !current.contains(offset)
-                        && offset != origin.flushedOffset()
-                        && (isClosedCopy || chain.stale().containsKey(offset));
+                !current.contains(offset) && offset != origin.flushedOffset() && (isClosedCopy || stale.contains(offset));
             // Compaction never merges into the last segment.
-            case MERGE -> isClosedCopy || !current.contains(offset) || offset == current.last();
+            case MERGE -> isClosedCopy || stale.contains(offset) || offset >= current.last();
             // A clean close leaves none of these.
             case FAILED, MISSING, DELETED, UNFINISHED, CLEANED -> isClosedCopy;
             default -> false;
         };
+    }
+
+    /** Returns what to report if the files are {@linkplain #isUnconfirmed unconfirmed}. */
+    public static String problemIn(Path logDirectory) {
+        return "several segments have the same offsets, and the log has not recorded which are current: directory="
+                + logDirectory + "; repeat the copy into an empty directory (Log.backup or 'tidemark log backup' if the"
+                + " original is running), or let 'tidemark log salvage' or Log.salvage keep the segments that follow"
+                + " each other from the log start, and rename the others";
     }
 
     /** The same for a caller that has not opened the data directory. */

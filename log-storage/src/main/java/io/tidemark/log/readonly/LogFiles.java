@@ -1,5 +1,6 @@
 package io.tidemark.log.readonly;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.origin.StaleFiles;
 import io.tidemark.log.origin.StoreView;
@@ -18,7 +19,6 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.layout.SegmentFileName;
 import java.io.IOException;
@@ -107,12 +107,7 @@ final class LogFiles {
                 stale = StaleFiles.NONE;
             }
             if (stale.isUnconfirmed()) {
-                System.getLogger(LoggerNames.LOG)
-                        .log(
-                                System.Logger.Level.WARNING,
-                                "the log is a copy with stale files, and its manifest does not confirm which segments"
-                                        + " are current, so it may return old records: directory=" + directory
-                                        + "; repeat the copy into an empty directory, or use 'tidemark log backup'");
+                throw new CorruptLogException(StaleFiles.problemIn(directory));
             }
             examined = origin.isCopy() || !stale.isEmpty() ? entries : null;
         }

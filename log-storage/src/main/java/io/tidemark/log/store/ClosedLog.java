@@ -99,10 +99,10 @@ final class ClosedLog {
     }
 
     /** Removes what an earlier copy into the same place has left. Must precede the recovery and the salvage. */
-    void removeStaleFiles(Findings findings) throws IOException {
+    void removeStaleFiles(boolean isSalvage, Findings findings) throws IOException {
         final Path directory = logDir.directory();
         if (!isImported && fileSystem.isDirectory(directory) && !fileSystem.exists(LogFile.RESTORING.in(directory))) {
-            origin = new StaleRemoval(partition, logDir, store, origin).run(isOnlyCopy, findings);
+            origin = new StaleRemoval(partition, logDir, store, origin).run(isOnlyCopy, isSalvage, findings);
         }
     }
 

@@ -124,7 +124,7 @@ public final class LogLoader {
             if (closed.hasUnusedManifest()) {
                 LowerBounds.remove(fileSystem, logDir.directory());
             }
-            removeStaleFiles(closed, logDir.directory());
+            removeStaleFiles(closed, logDir.directory(), config);
         }
         if (isOnlyCopy && !isNew) {
             prepareOnlyCopy(partition, topicId, closed, config);
@@ -190,9 +190,9 @@ public final class LogLoader {
         }
     }
 
-    private static void removeStaleFiles(ClosedLog closed, Path path) throws IOException {
+    private static void removeStaleFiles(ClosedLog closed, Path path, LogConfig config) throws IOException {
         final Findings findings = new Findings();
-        closed.removeStaleFiles(findings);
+        closed.removeStaleFiles(config.onCorruption() == OnCorruption.SALVAGE, findings);
         final List<Path> renamed = findings.report(false).originals();
         if (!renamed.isEmpty()) {
             ClosedLog.warn("the log was copied over another copy of it, whose stale files were renamed: directory="

@@ -1,5 +1,6 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.origin.Checkpointed;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.origin.StaleFiles;
@@ -34,12 +35,18 @@ final class StaleRemoval {
     }
 
     /** Returns the origin of the files that remain. */
-    LogOrigin run(boolean isOnlyCopy, Findings findings) throws IOException {
+    LogOrigin run(boolean isOnlyCopy, boolean isSalvage, Findings findings) throws IOException {
         final Checkpointed stored = origin.store();
         if (!origin.isForeign() && origin.logStart() < stored.logStart()) {
             store.offsets().adopt(partition, stored.recoveryPoint(), origin.logStart());
         }
         final StaleFiles stale = StaleFiles.find(logDir, origin, !isOnlyCopy);
+        if (stale.isUnconfirmed()) {
+            if (!isSalvage) {
+                throw new CorruptLogException(StaleFiles.problemIn(logDir.directory()));
+            }
+            findings.problem(StaleFiles.problemIn(logDir.directory()));
+        }
         final Set<Path> kept = new TreeSet<>(stale.segments());
         addPositions(logDir.directory(), kept);
         addPositions(DirectoryLayout.positionsOf(partition, logDir.directory()), kept);

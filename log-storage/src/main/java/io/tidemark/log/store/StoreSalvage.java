@@ -186,7 +186,7 @@ public final class StoreSalvage {
             final SegmentDirectory logDir = new SegmentDirectory(
                     fileSystem, path, new MappingCache(1, 0, false), config.indexBytes(), config.indexIntervalBytes());
             final ClosedLog log = new ClosedLog(partition, logDir, store, layout.isImported(path), !store.isBrokers());
-            log.removeStaleFiles(findings);
+            log.removeStaleFiles(true, findings);
             log.salvage(
                     isDryRun ? ClosedLog.Repair.NONE : ClosedLog.Repair.ALL, findings, new DeferredFileCleanup(), null);
         }
