@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Frees space in a full store. It first deletes garbage, then what is in its grace period, from the oldest, and then
- * what retention or compaction allows. Each of these also works if no write succeeds. Deterministic, and not
- * thread-safe.
+ * what retention allows. Each of these also works if no write succeeds. A compacted log then replaces its objects with
+ * smaller ones, as far as those fit beside the old ones. Deterministic, and not thread-safe.
  */
 public final class FullStore {
     /** How often one step frees space and tries again. */
@@ -56,6 +56,21 @@ public final class FullStore {
         return false;
     }
 
+    /** Returns the failure to report when nothing more can be freed. */
+    static IOException withAdvice(IOException failure, Manifest manifest) {
+        if (!isFull(failure)) {
+            return failure;
+        }
+        final String remedy = manifest.compacts()
+                ? "give the store more space, because compaction frees an object only after its copy is uploaded"
+                : "give the store more space, lower the retention or call deleteRecordsBefore";
+        return new NoSpaceException(
+                failure.getMessage() + "; the store of the archive is full: archiveBytes="
+                        + manifest.contents().bytes() + "; " + remedy
+                        + "; or close the log, and open it with an empty location that has more room",
+                failure);
+    }
+
     static String warning(ObjectStore store) {
         return "the store of the archive is full, so deleted records are removed before their grace period ends,"
                 + " from the oldest: location=" + store.location()
@@ -94,11 +109,10 @@ public final class FullStore {
             if (!isFull(e)) {
                 throw e;
             }
-            // Not even this fits. The objects go first, and a later write stops naming them.
+            // Not even this fits. The objects that retention has given up go first, and a later write omits them.
             return cutShort(1)
                             || sweep.deleteBelow(
                                     startOffset, writer.manifest().writer().generation())
-                            || replacement.deleteAhead(local)
                     ? Result.FREED
                     : Result.NOTHING;
         }
@@ -131,7 +145,7 @@ public final class FullStore {
                                 .apply(next.contents())
                                 .startOffset(),
                         found.manifest().writer().generation())) {
-                    throw e;
+                    throw withAdvice(e, found.manifest());
                 }
             }
         }

@@ -89,19 +89,6 @@ final class ManifestWriter {
         return unsettled == null;
     }
 
-    /** Whether the store has taken objects for a write that is not settled. */
-    boolean hasUnsettledObjects() {
-        return unsettled != null
-                && !manifest.contents()
-                        .entries()
-                        .containsAll(unsettled.contents().entries());
-    }
-
-    /** Whether a write that is not settled replaces objects below an offset. */
-    boolean isUnsettledBelow(long offset) {
-        return unsettled != null && manifest.firstChange(unsettled) < offset;
-    }
-
     /** Sets the archive's clock for a step. */
     void begin(LocalState local) {
         nowMs = manifest.clock().archiveMs()
@@ -270,12 +257,6 @@ final class ManifestWriter {
             warnAtMs = nowMs + WARNING_MS;
             warning = FullStore.warning(store);
         }
-    }
-
-    void warnOfEarlyDeletion(Entry entry) {
-        warning = "the store of the archive is full, so an object is deleted before its compacted copy is uploaded,"
-                + " and a restore fails until then: location=" + store.location() + ", key=" + entry.key()
-                + "; give the store more space";
     }
 
     @Nullable

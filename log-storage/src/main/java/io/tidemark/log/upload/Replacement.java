@@ -1,7 +1,6 @@
 package io.tidemark.log.upload;
 
 import io.tidemark.log.io.ObjectStore;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -11,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 final class Replacement {
     private static final long MERGE_PAUSE_MS = 3_600_000;
 
-    private final ObjectStore store;
     private final EntryTree tree;
     private final Supplier<BatchInput> log;
     private final ManifestWriter writer;
@@ -25,18 +23,7 @@ final class Replacement {
     /** The cleaned offset at which a full store last started a rewrite. */
     private long rewrittenForOffset;
 
-    /** The offsets below which {@link #deleteAhead} has nothing left to do, without and with live records. */
-    private long deadBelow;
-
-    private long liveBelow;
-
-    /** The last manifest for whose replacement objects with live records were deleted, and their size. */
-    private long liveSequence;
-
-    private long liveDeletedBytes;
-
     Replacement(ObjectStore store, EntryTree tree, Supplier<BatchInput> log, ManifestWriter writer, ObjectSize size) {
-        this.store = store;
         this.tree = tree;
         this.log = log;
         this.writer = writer;
@@ -150,121 +137,14 @@ final class Replacement {
     /** Like {@link #rewrite}, in a full store. It follows each compaction of the log, whatever that has removed. */
     boolean rewriteForRoom(LocalState local) throws IOException {
         rewrite = rewrite != null && rewrite.isDone() && writer.isSettled() ? null : rewrite;
-        if (rewrite == null ? hasCompacted(local) : !rewrite.isPiecewise()) {
-            beginPiecewise(local);
+        if (local.compaction().cleanedOffset() > rewrittenForOffset || (rewrite != null && !rewrite.isPiecewise())) {
+            rewrittenForOffset = local.compaction().cleanedOffset();
+            restart(new Rewrite(tree, log, writer.manifest(), local, true));
         }
         if (rewrite == null) {
             return false;
         }
         writer.settle();
         return rewrite(local) || rewrite == null;
-    }
-
-    private boolean hasCompacted(LocalState local) {
-        return local.compaction().cleanedOffset() > rewrittenForOffset;
-    }
-
-    private void beginPiecewise(LocalState local) {
-        rewrittenForOffset = local.compaction().cleanedOffset();
-        deadBelow = 0;
-        liveBelow = 0;
-        restart(new Rewrite(tree, log, writer.manifest(), local, true));
-    }
-
-    /** Deletes an object before the rewrite in progress has replaced it. Returns false if none may go. */
-    boolean deleteAhead(LocalState local) throws IOException {
-        final Rewrite copy = rewrite;
-        if (copy == null || !copy.isPiecewise()) {
-            return false;
-        } else if (deleteDead(copy, local) || deleteLive(copy, local)) {
-            return true;
-        } else if (owesRecords() || !hasCompacted(local)) {
-            return false;
-        }
-        // The objects that it has passed have garbage again.
-        beginPiecewise(local);
-        return deleteAhead(local);
-    }
-
-    private long firstToReplace(Rewrite copy) {
-        return writer.isSettled() || !writer.isUnsettledBelow(copy.pieceOffset())
-                ? copy.pieceOffset()
-                : copy.lastPieceOffset();
-    }
-
-    /** Whether the rewrite has yet to upload live records that were deleted ahead of it. Their room is not free. */
-    boolean owesRecords() {
-        return rewrite != null && rewrite.isPiecewise() && rewrite.pieceOffset() < liveBelow;
-    }
-
-    /** No restore needs an object whose records compaction has all removed. */
-    private boolean deleteDead(Rewrite copy, LocalState local) throws IOException {
-        deadBelow = Math.max(deadBelow, firstToReplace(copy));
-        for (Entry entry = cleanedAfter(deadBelow, local); entry != null; entry = cleanedAfter(deadBelow, local)) {
-            final boolean isDead = entry.bytes() > 0 && Rewrite.liveBytes(log, entry) == 0;
-            if (isDead) {
-                store.delete(entry.key());
-            }
-            deadBelow = entry.endOffset();
-            if (isDead) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /**
-     * The live records of this object are then only on the disk for a moment. A store that is over its limit would not
-     * take them back, so it must just have taken an object.
-     */
-    private boolean deleteLive(Rewrite copy, LocalState local) throws IOException {
-        final Manifest manifest = writer.manifest();
-        if (manifest.sequence() != liveSequence) {
-            liveSequence = manifest.sequence();
-            liveDeletedBytes = 0;
-        }
-        // A write that waits needs room for the manifest only, and a piece only that of its own object.
-        final boolean mayDelete = writer.isSettled()
-                ? !owesRecords() && takesTinyObject()
-                : writer.hasUnsettledObjects()
-                        && liveDeletedBytes < 2L * manifest.encode().length();
-        if (!mayDelete) {
-            return false;
-        }
-        for (Entry entry = cleanedAfter(Math.max(liveBelow, firstToReplace(copy)), local);
-                entry != null;
-                entry = cleanedAfter(entry.endOffset(), local)) {
-            final long liveBytes = Rewrite.liveBytes(log, entry);
-            if (liveBytes > 0 && liveBytes < entry.bytes() && Audit.has(store, entry)) {
-                writer.warnOfEarlyDeletion(entry);
-                store.delete(entry.key());
-                liveBelow = entry.endOffset();
-                liveDeletedBytes += entry.bytes();
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private boolean takesTinyObject() throws IOException {
-        final String key = "probe-" + writer.manifest().writer().run();
-        try {
-            store.put(key, 1, () -> new ByteArrayInputStream(new byte[1]));
-        } catch (final IOException e) {
-            return false;
-        }
-        store.delete(key);
-        return true;
-    }
-
-    /** Returns the rewrite's next object whose offsets are on the disk and that compaction has reached, or null. */
-    private @Nullable Entry cleanedAfter(long offset, LocalState local) throws IOException {
-        final List<Entry> entries = writer.manifest().contents().entries();
-        Entry entry = tree.find(entries, Math.max(offset, local.startOffset()));
-        if (entry != null && entry.baseOffset() < local.startOffset()) {
-            entry = tree.find(entries, entry.endOffset());
-        }
-        final long limit = Math.min(local.compaction().cleanedOffset(), rewrite == null ? 0 : rewrite.endOffset());
-        return entry != null && entry.baseOffset() < limit ? entry : null;
     }
 }

@@ -24,7 +24,6 @@ final class Rewrite {
     private List<Entry> entries = List.of();
 
     private long pieceOffset;
-    private long lastPieceOffset;
     private long nextOffset;
     private boolean isDone;
 
@@ -66,18 +65,10 @@ final class Rewrite {
                                 && manifest.contents().bytes() > 2 * local.sizeBytes()));
     }
 
-    /** Starts over. A full store's rewrite must, because it may have deleted objects ahead. */
+    /** Starts over if a rewrite is due. A full store always needs one. */
     @Nullable
     Rewrite again(Manifest manifest, LocalState local) {
         return isPiecewise || isDue(manifest, local) ? new Rewrite(tree, log, manifest, local, isPiecewise) : null;
-    }
-
-    long endOffset() {
-        return endOffset;
-    }
-
-    long pieceOffset() {
-        return pieceOffset;
     }
 
     boolean isPiecewise() {
@@ -116,7 +107,7 @@ final class Rewrite {
         for (Entry old = tree.find(archived, from);
                 old != null && old.endOffset() <= endOffset;
                 old = tree.find(archived, old.endOffset())) {
-            if (old.baseOffset() < from || liveBytes(log, old) != old.bytes()) {
+            if (old.baseOffset() < from || liveBytes(old) != old.bytes()) {
                 return old.endOffset();
             }
             pieceOffset = old.endOffset();
@@ -125,7 +116,7 @@ final class Rewrite {
     }
 
     /** Returns the size of the batches that the log still has for an object. */
-    static long liveBytes(Supplier<BatchInput> log, Entry entry) throws IOException {
+    private long liveBytes(Entry entry) throws IOException {
         final ObjectStream.Range range =
                 new ObjectStream.Range(entry.baseOffset(), entry.endOffset(), Long.MAX_VALUE, true);
         return ObjectStream.measure(log, range, 0).entry().bytes();
@@ -152,7 +143,6 @@ final class Rewrite {
     void beginNextPiece() {
         isDone = limit >= endOffset;
         entries = List.of();
-        lastPieceOffset = pieceOffset;
         pieceOffset = limit;
         nextOffset = limit;
         limit = 0;
@@ -160,9 +150,5 @@ final class Rewrite {
 
     boolean isDone() {
         return isDone;
-    }
-
-    long lastPieceOffset() {
-        return lastPieceOffset;
     }
 }

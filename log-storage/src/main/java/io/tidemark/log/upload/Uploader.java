@@ -78,9 +78,6 @@ public final class Uploader {
 
     private boolean uploadNext(LocalState local) throws IOException {
         writer.settle();
-        if (replacement.owesRecords() && replacement.rewrite(local)) {
-            return true;
-        }
         final Manifest.Contents contents = manifest().contents();
         final long from = Math.max(contents.endOffset(), local.deletedBelow());
         if (from < local.startOffset()) {
@@ -206,7 +203,7 @@ public final class Uploader {
                 if (result == FullStore.Result.ADVANCED && isRepeated) {
                     return true;
                 } else if (result != FullStore.Result.FREED) {
-                    throw e;
+                    throw FullStore.withAdvice(e, manifest());
                 }
             }
         }

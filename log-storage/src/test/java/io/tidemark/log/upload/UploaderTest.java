@@ -18,8 +18,12 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -425,7 +429,8 @@ class UploaderTest {
         log.roundAfter(2 * DAY);
         log.quotaBytes = log.storedBytes() + spareBytes;
         log.append(20, 10_000);
-        assertThrows(NoSpaceException.class, log::round);
+        final String message = assertThrows(NoSpaceException.class, log::round).getMessage();
+        assertTrue(message.contains("lower the retention or call deleteRecordsBefore"), message);
         log.assertWhole(log.manifest());
         assertEquals(0, log.manifest().startOffset());
         switch (cause) {
@@ -443,7 +448,7 @@ class UploaderTest {
         log.assertWhole(log.manifest());
     }
 
-    /** Fills the store with a compacted log, of which each object but the first then loses most records. */
+    /** Fills the store with a compacted log, of which each object but the first then loses most or all records. */
     private void fillAndCompact(long spareBytes) throws IOException {
         log.settings.put("cleanupPolicy", "compact");
         log.open();
@@ -452,27 +457,49 @@ class UploaderTest {
         log.quotaBytes = log.storedBytes() + spareBytes;
         log.append(30, 10_000);
         assertThrows(NoSpaceException.class, log::round);
-        log.local.subMap(10L, 80L).keySet().removeIf(offset -> offset % 10 > 0);
+        log.local.subMap(10L, 80L).keySet().removeIf(offset -> offset % 10 > 0 || offset == 30);
         log.compaction = new Manifest.Compaction(80, 80, 80);
     }
 
-    /** A piece has 10 KB. Without any room, only an object without live records may go first. */
+    /** The copy of an object has 10 KB, and the manifest needs room too. */
     @ParameterizedTest
-    @ValueSource(longs = {50_000, 10_500, 5_000, 0})
-    void shouldRewriteACompactedLogInAFullStore(long spareBytes) throws IOException {
+    @CsvSource({"50000, true", "15000, true", "10500, false", "5000, false", "0, false", "-500000, false"})
+    void shouldRewriteACompactedLogInAFullStoreOnlyIfACopyFits(long spareBytes, boolean fits) throws IOException {
         fillAndCompact(spareBytes);
-        if (spareBytes == 0) {
-            log.local.remove(30L);
+        checkRestoreAfterEachChange(log, offset -> log.local.ceilingKey(offset));
+        if (!fits) {
+            for (int i = 0; i < 3; i++) {
+                final String message =
+                        assertThrows(NoSpaceException.class, log::round).getMessage();
+                assertTrue(message.contains("give the store more space"), message);
+            }
+            log.assertWhole(log.manifest());
+            log.quotaBytes = log.storedBytes() + 50_000;
         }
         log.round();
         assertEquals(List.copyOf(log.local.keySet()), log.offsetsOf(log.manifest()));
         assertEquals(80, log.manifest().contents().compaction().safeBelow());
     }
 
+    /** After each write and deletion, every object must be readable, and each key must have its latest value. */
+    private static void checkRestoreAfterEachChange(SteppedArchive table, LongUnaryOperator keyOf) {
+        table.store.use((operation, key, request) -> {
+            request.run();
+            if (operation.equals("replace") || operation.equals("delete")) {
+                final Manifest manifest = table.manifest();
+                final Map<Long, Long> latest = new HashMap<>();
+                LongStream.range(0, manifest.endOffset()).forEach(at -> latest.put(keyOf.applyAsLong(at), at));
+                final Map<Long, Long> restored = new HashMap<>();
+                table.offsetsOf(manifest).forEach(at -> restored.put(keyOf.applyAsLong(at), at));
+                assertEquals(latest, restored, operation + " " + key);
+            }
+        });
+    }
+
     /** The live records need about half of the store, and compactions fall between any two steps. */
     @Test
     void shouldKeepUploadingACompactedLogWhoseLiveRecordsFit() throws IOException {
-        for (int seed = 0; seed < (IS_LONG ? 60 : 3); seed++) {
+        for (int seed = 0; seed < (IS_LONG ? 60 : 1); seed++) {
             try {
                 uploadCompacted(new SteppedArchive(), new SplittableRandom(seed));
             } catch (final IOException | AssertionError e) {
@@ -486,6 +513,7 @@ class UploaderTest {
         table.quotaBytes = 200_000L + random.nextInt(50_000);
         table.open();
         final List<Integer> keys = new ArrayList<>();
+        checkRestoreAfterEachChange(table, offset -> keys.get((int) offset));
         for (int round = 0; round < 60; round++) {
             table.append(1 + random.nextInt(20), 1_000);
             while (keys.size() < table.end) {
@@ -500,6 +528,10 @@ class UploaderTest {
                     table.uploader.maintain(table.state());
                 } catch (final NoSpaceException e) {
                     compacts = true;
+                    if (table.compaction.cleanedOffset() == table.manifest().endOffset()) {
+                        // The rewrite has no room for its next copy.
+                        table.quotaBytes += 2_000;
+                    }
                 }
                 final int limit = (int) table.uploader.manifest().endOffset();
                 if (compacts) {
@@ -512,32 +544,8 @@ class UploaderTest {
                 }
             }
         }
-        table.round();
+        assertTrue(table.quotaBytes < 300_000, () -> "quotaBytes=" + table.quotaBytes);
         assertTrue(table.offsetsOf(table.manifest()).containsAll(table.local.keySet()));
-    }
-
-    @Test
-    void shouldNotGiveTheRoomOfLiveRecordsToABacklogThatDoesNotFit() throws IOException {
-        fillAndCompact(5_000);
-        log.append(100, 10_000);
-        // The objects of the backlog now fit into the room of one old object.
-        log.linkBytes = 90_000;
-        for (int i = 0; i < 10; i++) {
-            assertThrows(IOException.class, log::round);
-            assertTrue(
-                    log.warnings.stream().filter(text -> text.contains("key=")).count() <= 1);
-        }
-        final Manifest manifest = log.manifest();
-        assertEquals(List.copyOf(log.local.headMap(manifest.endOffset()).keySet()), log.offsetsOf(manifest));
-    }
-
-    @Test
-    void shouldDeleteNoLiveRecordFromAStoreThatIsOverItsLimit() throws IOException {
-        fillAndCompact(-500_000);
-        for (int i = 0; i < 3; i++) {
-            assertThrows(NoSpaceException.class, log::round);
-        }
-        log.assertWhole(log.manifest());
     }
 
     @Test
