@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.remote.ClosePace;
 import io.tidemark.log.remote.StoreThreads;
 import io.tidemark.log.runtime.Job;
 import io.tidemark.log.runtime.Scheduler;
@@ -82,8 +83,11 @@ public final class ArchiveThreads {
         return SystemNanoClock.INSTANCE.nanoTime() - originNs;
     }
 
-    /** Adds an uploader, whose first step runs when it is woken. See {@link StoreThreads#storeOf}. */
-    synchronized Turn add(Object store, UploadProgress progress, Job.Task step) {
+    /**
+     * Adds an uploader, whose first step runs when it is woken, and its audit, which starts by itself and ends with it.
+     * See {@link StoreThreads#storeOf}.
+     */
+    synchronized Turn add(Object store, UploadProgress progress, ClosePace pace, Job.Task step, ArchiveAudit audit) {
         if (dispatcher == null) {
             dispatcher = scheduler.add(this, this::dispatch);
             missedStores = new Misses();
@@ -94,16 +98,10 @@ public final class ArchiveThreads {
                 .findAny()
                 .map(other -> other.misses)
                 .orElseGet(Misses::new);
-        final Turn turn = new Turn(share, misses, progress, step);
-        turns.add(turn);
-        return turn;
-    }
-
-    /** Adds an uploader together with its audit, which starts by itself and ends with it. */
-    synchronized Turn add(Object store, UploadProgress progress, Job.Task step, ArchiveAudit audit) {
-        final Turn uploader = add(store, progress, step);
-        final Turn auditor = new Turn(
-                threads.join(StoreThreads.Kind.AUDIT, store), new Misses(), progress, () -> audit.step(uploader::wake));
+        final Turn uploader = new Turn(share, misses, progress, pace, step);
+        turns.add(uploader);
+        final StoreThreads.Share audits = threads.join(StoreThreads.Kind.AUDIT, store);
+        final Turn auditor = new Turn(audits, new Misses(), progress, pace, () -> audit.step(uploader::wake));
         auditor.isAudit = true;
         auditor.dueNs = nowNs() + ArchiveAudit.START_NS;
         uploader.audit = auditor;
@@ -143,6 +141,7 @@ public final class ArchiveThreads {
         private final StoreThreads.Share share;
         private final Misses misses;
         private final UploadProgress progress;
+        private final ClosePace pace;
         private final Job.Task step;
         private final Runnable run = this::run;
         private @Nullable Turn audit;
@@ -158,10 +157,11 @@ public final class ArchiveThreads {
         /** When the first step of the close began. */
         private long begunNs = Job.NEVER;
 
-        private Turn(StoreThreads.Share share, Misses misses, UploadProgress progress, Job.Task step) {
+        private Turn(StoreThreads.Share share, Misses misses, UploadProgress progress, ClosePace pace, Job.Task step) {
             this.share = share;
             this.misses = misses;
             this.progress = progress;
+            this.pace = pace;
             this.step = step;
         }
 
@@ -174,10 +174,13 @@ public final class ArchiveThreads {
         }
 
         private void start(long nowNs) {
+            if (isClosing) {
+                begunNs = Math.min(begunNs, nowNs);
+                pace.closeIn(leftNs());
+            }
             share.execute(run);
             isRunning = true;
             dueNs = Job.NEVER;
-            begunNs = isClosing ? Math.min(begunNs, nowNs) : begunNs;
         }
 
         private void run() {
@@ -229,6 +232,7 @@ public final class ArchiveThreads {
                 patienceNs = missed > 0
                         ? CLOSE_FAILING_NS >> (missed - 1) % MISSES_CYCLE
                         : isFailing ? CLOSE_FAILING_NS : CLOSE_NS;
+                pace.closeIn(patienceNs);
                 wake();
             }
             return ticket;

@@ -76,7 +76,7 @@ public final class LogArchive {
         source = new UploadSource(owners, log.reader(), positionsDirectory);
         progress = new UploadProgress(owners);
         ownership = new ArchiveOwnership(log, topicId, known, access, new CatchUp(log, source, positionsDirectory));
-        rounds = new UploadRounds(owners, flusher, source, progress, ownership.claim());
+        rounds = new UploadRounds(log, source, progress, ownership.claim(), access.pace());
     }
 
     /** See {@link ArchiveOwnership#connect}. */
@@ -98,7 +98,7 @@ public final class LogArchive {
         if (fence != null) {
             progress.failed(fence);
         }
-        turn = threads.add(storeKey, progress, this::run, rounds.audit());
+        turn = threads.add(storeKey, progress, access.pace(), this::run, rounds.audit());
         wake();
     }
 

@@ -2,6 +2,7 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.remote.ClosePace;
 import io.tidemark.log.remote.RemoteAccess;
 import io.tidemark.log.state.FlushPoint;
 import io.tidemark.log.state.LogOwners;
@@ -22,6 +23,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,7 @@ final class UploadRounds {
     private final UploadProgress progress;
     private final Claim claim;
     private final ArchiveAudit audit;
+    private final ClosePace pace;
     private @Nullable Uploader uploader;
     private long target = NO_ROUND;
     private long ticket;
@@ -56,16 +59,18 @@ final class UploadRounds {
     private long checkedMs;
     private long maintainAtMs = Long.MIN_VALUE;
 
-    UploadRounds(LogOwners owners, LogFlusher flusher, UploadSource source, UploadProgress progress, Claim claim) {
+    UploadRounds(OpenLog log, UploadSource source, UploadProgress progress, Claim claim, ClosePace pace) {
+        final LogOwners owners = log.owners();
         status = owners.status();
         segments = owners.segments();
         flushPoint = owners.flushPoint();
         settings = owners.settings();
         clock = owners.context().storeClock();
-        this.flusher = flusher;
+        flusher = log.flusher();
         this.source = source;
         this.progress = progress;
         this.claim = claim;
+        this.pace = pace;
         audit = new ArchiveAudit(segments, source, progress);
         roundMs = clock.nowMs();
         checkedMs = roundMs;
@@ -87,7 +92,13 @@ final class UploadRounds {
 
     /** Takes the steps that are due, and returns the milliseconds until the next. */
     long step() throws IOException {
-        return withManifest(this::takeSteps);
+        while (true) {
+            try {
+                return withManifest(this::takeSteps);
+            } catch (final CancellationException tooSlow) {
+                // A close gives up maintenance once, and an object of the full size once.
+            }
+        }
     }
 
     /** Work that needs the store's manifest. */
@@ -147,12 +158,19 @@ final class UploadRounds {
             target = NO_ROUND;
             progress.served(ticket, roundMs);
         }
-        checkBeforeDeletion(writer);
-        progress.succeeded();
-        return maintain(writer)
+        final boolean hasWorked;
+        pace.optional(true);
+        try {
+            checkBeforeDeletion(writer);
+            progress.succeeded();
+            hasWorked = maintain(writer);
+        } finally {
+            pace.optional(false);
+        }
+        return hasWorked
                         || target != NO_ROUND
                         || progress.isRequested()
-                        || segments.remote().isCheckDue()
+                        || (segments.remote().isCheckDue() && !progress.isClosing())
                         || hasRolled(writer.manifest())
                 ? 0
                 : Math.max(0, intervalMs - (clock.nowMs() - roundMs));
@@ -174,6 +192,7 @@ final class UploadRounds {
 
     private void continueRound(Uploader writer) throws IOException {
         final LocalState state = source.stateForUpload();
+        writer.limitObjects(pace.nextObjectBytes());
         try {
             if (writer.upload(state)) {
                 checkedMs = clock.nowMs();
@@ -227,7 +246,7 @@ final class UploadRounds {
     /** Checks objects whose records retention wants to delete. A missing one is looked for again at every step. */
     private void checkBeforeDeletion(Uploader writer) throws IOException {
         final RemoteRange remote = segments.remote();
-        for (int i = 0; i < CHECKS_MAX && (remote.isCheckDue() || remote.isCheckBlocked()); i++) {
+        for (int i = 0; i < CHECKS_MAX && !progress.isClosing() && (remote.isCheckDue() || remote.isCheckBlocked()); i++) {
             final LocalState state = source.state();
             final long from = Math.max(remote.checkedBelow(), state.startOffset());
             try {

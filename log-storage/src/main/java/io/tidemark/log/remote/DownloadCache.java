@@ -240,7 +240,7 @@ final class DownloadCache implements AutoCloseable {
                 while (done < key.length() && (file != null || directory == null)) {
                     final int at = file == null ? done : 0;
                     final int count = in.readNBytes(buffer, at, Math.min(COPY_BYTES, key.length() - done));
-                    progress.made();
+                    progress.made(count);
                     if (count == 0 || (file != null && !tryWrite(file, ByteBuffer.wrap(buffer, 0, count), done))) {
                         return false;
                     }
@@ -278,7 +278,7 @@ final class DownloadCache implements AutoCloseable {
         }
 
         boolean copy(int from, ByteBuffer into) throws IOException {
-            if (!Objects.requireNonNull(download).await()) {
+            if (!Objects.requireNonNull(download).await(0)) {
                 return false;
             }
             if (content != null) {

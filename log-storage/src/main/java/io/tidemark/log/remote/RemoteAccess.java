@@ -76,6 +76,11 @@ public final class RemoteAccess implements AutoCloseable {
         store.retryBriefly();
     }
 
+    /** Returns the pace of the requests of {@link #store}. */
+    public ClosePace pace() {
+        return uploads.pace();
+    }
+
     public RemoteReader reader() {
         return reader;
     }

@@ -2,12 +2,18 @@ package io.tidemark.log.remote;
 
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoSpaceException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.agrona.concurrent.SystemNanoClock;
@@ -21,6 +27,9 @@ public final class StoreCalls implements AutoCloseable {
     /** How long a close waits for its requests, because a store may ignore interrupts. */
     private static final long END_NS = 50_000_000;
 
+    /** How often a caller asks whether its request is still wanted. */
+    private static final long CHECK_NS = 50_000_000;
+
     /** A request. It reports every transfer, which throws once the request is given up. */
     @FunctionalInterface
     interface Task<T> {
@@ -30,13 +39,14 @@ public final class StoreCalls implements AutoCloseable {
     /** Receives the progress of a request. */
     @FunctionalInterface
     interface Progress {
-        void made() throws IOException;
+        void made(int bytes) throws IOException;
     }
 
     private final StoreThreads.Share share;
     private final int threadsMax;
     private final LongSupplier timeoutNs;
     private final Object lock;
+    private final ClosePace pace;
 
     // Guarded by the lock.
     private int running;
@@ -48,6 +58,11 @@ public final class StoreCalls implements AutoCloseable {
         this.threadsMax = threadsMax;
         timeoutNs = () -> TimeUnit.NANOSECONDS.convert(timeout.get());
         lock = share.lock();
+        pace = new ClosePace(share);
+    }
+
+    ClosePace pace() {
+        return pace;
     }
 
     private static long nowNs() {
@@ -55,7 +70,7 @@ public final class StoreCalls implements AutoCloseable {
     }
 
     <T> T call(Task<T> task) throws IOException {
-        return start(task).await();
+        return start(task).await(0);
     }
 
     /** Starts a request as soon as a thread is free. */
@@ -73,9 +88,11 @@ public final class StoreCalls implements AutoCloseable {
     /** Waits until a thread may be free. Throws if no request has transferred anything for the timeout. */
     void awaitThread(long sinceNs) throws IOException {
         synchronized (lock) {
-            final long lastNs = share.transferNs;
-            if (isClosed || !hasRoom(0)) {
-                pause(lastNs - sinceNs > 0 ? lastNs : sinceNs);
+            final long leftNs = timeoutNs.getAsLong() - Math.min(nowNs() - sinceNs, nowNs() - share.transferNs);
+            if (isClosed || (leftNs <= 0 && !hasRoom(0))) {
+                throw givenUp();
+            } else if (!hasRoom(0)) {
+                pause(leftNs);
             }
         }
     }
@@ -87,11 +104,7 @@ public final class StoreCalls implements AutoCloseable {
     /** Starts a request if that leaves {@code spare} threads free, and returns null otherwise. */
     <T> @Nullable Call<T> tryStart(Task<T> task, int spare) {
         synchronized (lock) {
-            for (final Call<?> other : share.calls) {
-                if (!other.isGivenUp && other.hasFailed()) {
-                    other.giveUp();
-                }
-            }
+            share.calls.forEach(Call::giveUpIfStalled);
             if (isClosed || !hasRoom(spare)) {
                 return null;
             }
@@ -105,11 +118,7 @@ public final class StoreCalls implements AutoCloseable {
 
     /** Waits for a change. An interrupt ends the wait, unless it came before, as it does not stop a local read. */
     @SuppressWarnings("WaitNotInLoop") // The callers loop.
-    private void pause(long sinceNs) throws IOException {
-        final long leftNs = timeoutNs.getAsLong() - (nowNs() - sinceNs);
-        if (isClosed || leftNs <= 0) {
-            throw givenUp();
-        }
+    private void pause(long leftNs) throws IOException {
         boolean isInterrupted = Thread.interrupted();
         try {
             TimeUnit.NANOSECONDS.timedWait(lock, leftNs);
@@ -154,16 +163,22 @@ public final class StoreCalls implements AutoCloseable {
 
     /** A request that has started. Several threads may wait for it. */
     final class Call<T> {
-        private final Task<T> task;
-        private volatile long progressNs = nowNs();
-        private volatile boolean isGivenUp;
-        private @Nullable Thread thread;
-        private @Nullable T result;
-        private @Nullable Throwable error;
-        private boolean isDone;
+        private final FutureTask<T> future;
+        private final long startNs = nowNs();
+        private volatile long progressNs = startNs;
+        private final AtomicLong sentBytes = new AtomicLong();
+        private volatile boolean hasSucceeded;
+
+        /** Unlike the future's own state, it shows that {@code get} does not wait, and so ignores interrupts. */
+        private volatile boolean hasEnded;
 
         private Call(Task<T> task) {
-            this.task = task;
+            future = new FutureTask<>(() -> {
+                final T result = task.run(this::progress);
+                share.transferNs = nowNs();
+                hasSucceeded = true;
+                return result;
+            });
         }
 
         private boolean isOf(StoreCalls calls) {
@@ -171,73 +186,79 @@ public final class StoreCalls implements AutoCloseable {
         }
 
         private void run() {
-            synchronized (lock) {
-                thread = Thread.currentThread();
-            }
             try {
-                requireWanted();
-                result = task.run(this::progress);
-                share.transferNs = nowNs();
-            } catch (final Throwable thrown) {
-                error = thrown;
-            }
-            synchronized (lock) {
-                thread = null;
-                isDone = true;
-                running--;
-                share.calls.remove(this);
-                share.finished();
+                future.run();
+            } finally {
+                synchronized (lock) {
+                    hasEnded = true;
+                    running--;
+                    share.calls.remove(this);
+                    share.finished();
+                }
             }
         }
 
-        private void requireWanted() throws IOException {
-            if (isGivenUp) {
+        private void progress(int bytes) throws IOException {
+            if (future.isCancelled()) {
                 throw new InterruptedIOException("the request was given up");
             }
-        }
-
-        private void progress() throws IOException {
-            requireWanted();
+            sentBytes.addAndGet(bytes);
             progressNs = nowNs();
             share.transferNs = progressNs;
         }
 
         private void giveUp() {
-            if (!isGivenUp && thread != null) {
-                thread.interrupt();
+            future.cancel(true);
+        }
+
+        private void giveUpIfStalled() {
+            if (nowNs() - progressNs >= timeoutNs.getAsLong()) {
+                giveUp();
             }
-            isGivenUp = true;
-            lock.notifyAll();
         }
 
         /** Whether the request has ended without a result, or was given up. */
         boolean hasFailed() {
-            synchronized (lock) {
-                return isGivenUp || (isDone ? error != null : nowNs() - progressNs >= timeoutNs.getAsLong());
-            }
+            giveUpIfStalled();
+            return future.isCancelled() || (hasEnded && !hasSucceeded);
         }
 
-        T await() throws IOException {
-            synchronized (lock) {
-                while (!isDone && !hasFailed()) {
-                    pause(progressNs);
+        /** Returns the result. {@code bytes} is the size of the object that the request uploads, or 0. */
+        T await(long bytes) throws IOException {
+            try {
+                synchronized (lock) {
+                    while (!hasFailed() && !hasEnded) {
+                        pace.check(bytes, sentBytes.get(), startNs, progressNs);
+                        pause(CHECK_NS);
+                    }
                 }
-                if (isDone && error == null) {
-                    return Objects.requireNonNull(result);
-                }
-                if (!isDone || isGivenUp) {
-                    giveUp();
-                    throw givenUp();
-                }
+            } catch (final CancellationException tooSlow) {
+                giveUp();
+                throw tooSlow;
             }
-            if (error instanceof StorageException || error instanceof OffsetOutOfRangeException) {
-                throw (RuntimeException) error;
+            final T result = result();
+            pace.succeeded(bytes, startNs);
+            return result;
+        }
+
+        private T result() throws IOException {
+            try {
+                return future.get(0, TimeUnit.NANOSECONDS);
+            } catch (final CancellationException | InterruptedException | TimeoutException e) {
+                throw givenUp();
+            } catch (final ExecutionException e) {
+                final Throwable error = Objects.requireNonNull(e.getCause());
+                if (error instanceof StorageException || error instanceof OffsetOutOfRangeException) {
+                    throw (RuntimeException) error;
+                } else if (error instanceof NoSpaceException full) {
+                    throw full;
+                }
+                // The message of a file system's exception is often only the path.
+                final boolean isClear = error instanceof IOException
+                        && !(error instanceof FileSystemException)
+                        && error.getMessage() != null;
+                throw new IOException(isClear ? error.getMessage() : String.valueOf(error), error);
             }
-            // The message of a file system's exception is often only the path.
-            final boolean isClear = error instanceof IOException
-                    && !(error instanceof FileSystemException)
-                    && error.getMessage() != null;
-            throw new IOException(isClear ? Objects.requireNonNull(error).getMessage() : String.valueOf(error), error);
         }
     }
 }

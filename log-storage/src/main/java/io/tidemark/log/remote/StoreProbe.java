@@ -61,7 +61,7 @@ final class StoreProbe {
         }
         int winners = 0;
         for (final StoreCalls.Call<Boolean> write : writes) {
-            winners += write.await() ? 1 : 0;
+            winners += write.await(0) ? 1 : 0;
         }
         return winners;
     }

@@ -125,6 +125,9 @@ public final class StoreThreads {
         /** When one of them last transferred something. */
         volatile long transferNs = SystemNanoClock.INSTANCE.nanoTime();
 
+        /** When a {@link ClosePace} last gave up an upload. */
+        volatile long tooSlowNs = transferNs - 1;
+
         private final Kind kind;
 
         /** The running tasks of this kind, of all stores. */

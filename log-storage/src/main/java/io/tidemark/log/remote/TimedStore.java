@@ -1,7 +1,7 @@
 package io.tidemark.log.remote;
 
-import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.upload.Entry;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -30,34 +30,28 @@ public final class TimedStore implements ObjectStore {
 
     @Override
     public void put(String key, long length, Content content) throws IOException {
-        write(progress -> {
+        final StoreCalls.Call<Boolean> call = calls.start(progress -> {
             store.put(key, length, () -> reporting(content.open(), progress));
             return true;
         });
-    }
-
-    /** Keeps the type of a {@link NoSpaceException}, on which the uploader frees space. */
-    private <T> T write(StoreCalls.Task<T> task) throws IOException {
-        try {
-            return calls.call(task);
-        } catch (final IOException e) {
-            throw e.getCause() instanceof NoSpaceException full ? full : e;
-        }
+        call.await(key.startsWith(Entry.PREFIX) ? length : 0);
     }
 
     private static InputStream reporting(InputStream source, StoreCalls.Progress progress) {
         return new FilterInputStream(source) {
             @Override
             public int read(byte[] into, int at, int length) throws IOException {
-                progress.made();
-                return in.read(into, at, length);
+                progress.made(0);
+                final int count = in.read(into, at, length);
+                progress.made(Math.max(0, count));
+                return count;
             }
         };
     }
 
     @Override
     public @Nullable String replace(String key, @Nullable String version, byte[] bytes) throws IOException {
-        return write(progress -> Optional.ofNullable(store.replace(key, version, bytes)))
+        return calls.call(progress -> Optional.ofNullable(store.replace(key, version, bytes)))
                 .orElse(null);
     }
 

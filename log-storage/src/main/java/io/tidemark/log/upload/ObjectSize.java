@@ -16,6 +16,7 @@ final class ObjectSize {
     private static final long FORGET_MS = 3_600_000;
 
     private long limit = UNLIMITED;
+    private long callersLimit = Long.MAX_VALUE;
     private long failedAtMs;
     private int patience;
     private int successes;
@@ -30,7 +31,11 @@ final class ObjectSize {
             patience = 0;
             isUntried = false;
         }
-        return limit;
+        return Math.min(limit, callersLimit);
+    }
+
+    void limitTo(long bytes) {
+        callersLimit = bytes;
     }
 
     /** Like {@link #limit(long)}, and at most the size of a full object. */

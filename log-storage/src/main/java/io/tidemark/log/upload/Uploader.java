@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the archive of a log after a {@link Claim}, one step at a time. Deterministic, and not thread-safe. After a
- * step throws {@link IOException}, any step may follow.
+ * request to the store has thrown, any step may follow.
  *
  * <p>An object is written before the manifest that names it, and deleted a {@link GracePeriod} after the manifest that
  * omits it. A step that finds the store full frees what the settings allow, and tries again.
@@ -52,6 +52,11 @@ public final class Uploader {
     /** Returns, once, what the application should be told about the last steps. */
     public @Nullable String takeWarning() {
         return writer.takeWarning();
+    }
+
+    /** Limits the size after which the next objects take no further batch. */
+    public void limitObjects(long bytes) {
+        size.limitTo(bytes);
     }
 
     /** Uploads one object of flushed records, or makes room for it. Returns false if there are none. */
