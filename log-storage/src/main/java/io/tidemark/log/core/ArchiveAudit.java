@@ -12,14 +12,13 @@ import io.tidemark.log.upload.OffsetRanges;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a log's {@link Auditor} while its uploads succeed, and reports what it finds. It uses the threads for downloads,
- * so that it delays no upload. One thread at a time calls {@link #step}; the other methods are thread-safe.
+ * so that it delays no upload. One thread at a time calls {@link #step}.
  */
-final class ArchiveAudit implements Auditor.Listener {
+final class ArchiveAudit {
     /** A process that only opens the log for a moment does not pay for an audit. */
     static final long START_NS = 250_000_000;
 
@@ -34,15 +33,21 @@ final class ArchiveAudit implements Auditor.Listener {
     private final LogSegments segments;
     private final UploadSource source;
     private final UploadProgress progress;
-    private final AtomicReference<@Nullable Entry> toReplace = new AtomicReference<>();
-    private volatile @Nullable Auditor auditor;
+    private final ObjectStore store;
+    private final Auditor auditor;
     private int failures;
     private long repairs;
 
-    ArchiveAudit(LogSegments segments, UploadSource source, UploadProgress progress) {
+    ArchiveAudit(LogSegments segments, UploadSource source, UploadProgress progress, ObjectStore downloads) {
         this.segments = segments;
         this.source = source;
         this.progress = progress;
+        store = downloads;
+        auditor = new Auditor(downloads, source, this::repaired);
+    }
+
+    Auditor auditor() {
+        return auditor;
     }
 
     /** Takes a step, and returns the nanoseconds until the next. */
@@ -53,14 +58,10 @@ final class ArchiveAudit implements Auditor.Listener {
         if (!progress.isActive()) {
             return progress.isConnecting() && !progress.isRetrying() ? START_NS : OUTAGE_NS;
         }
-        final ObjectStore store = segments.remote().reader().store();
-        final Auditor known = auditor;
-        final Auditor running = known != null ? known : new Auditor(store, source, this);
-        auditor = running;
         long delayMs;
         StorageException failure = null;
         try {
-            delayMs = running.step(segments.remote().file().manifest(), source.state());
+            delayMs = auditor.step(segments.remote().file().manifest(), source.state());
             failures = 0;
         } catch (final IOException | RuntimeException | Error e) {
             failures++;
@@ -70,14 +71,13 @@ final class ArchiveAudit implements Auditor.Listener {
             }
         }
         progress.audited(this::loss, failure);
-        if (toReplace.get() != null || segments.remote().isCheckBlocked()) {
+        if (!auditor.lost().isEmpty() || segments.remote().isCheckBlocked()) {
             wakeUploader.run();
         }
         return TimeUnit.MILLISECONDS.toNanos(Math.min(delayMs, TimeUnit.HOURS.toMillis(1)));
     }
 
-    @Override
-    public void repaired(Entry entry) {
+    private void repaired(Entry entry) {
         // A lifecycle rule may have deleted thousands.
         if (Long.bitCount(++repairs) == 1) {
             progress.log(
@@ -87,46 +87,14 @@ final class ArchiveAudit implements Auditor.Listener {
         }
     }
 
-    @Override
-    public void needsReplacement(Entry entry) {
-        toReplace.set(entry);
-    }
-
-    /** Returns, once, an object or page that the uploader should replace. */
-    @Nullable
-    Entry takeReplacement() {
-        return toReplace.getAndSet(null);
-    }
-
-    /** Returns the first offset from one on whose object may be corrupt, or {@link Long#MAX_VALUE}. */
-    long firstInDoubt(long offset) {
-        final Auditor running = auditor;
-        if (running == null) {
-            return Long.MAX_VALUE;
-        }
-        final Auditor.Findings findings = running.findings();
-        return Math.min(
-                firstOf(findings.suspects().from(offset)),
-                firstOf(findings.lost().from(offset)));
-    }
-
-    private static long firstOf(OffsetRanges offsets) {
-        return offsets.isEmpty() ? Long.MAX_VALUE : offsets.first().from();
-    }
-
     /** Describes the lost offsets that retention has not passed, or returns null. */
     private @Nullable StorageException loss() {
-        final Auditor running = auditor;
-        final Auditor.Findings findings = running == null ? null : running.findings();
-        if (findings == null) {
-            return null;
-        }
-        final OffsetRanges lost = findings.lost().from(segments.remote().file().startOffset());
+        final OffsetRanges lost = auditor.lost().from(segments.remote().file().startOffset());
         if (lost.isEmpty()) {
             return null;
         }
         final StringBuilder text = new StringBuilder("objects of the archive are missing or corrupt: location="
-                + segments.remote().file().location() + ", key=" + findings.key() + ", lostOffsets=" + lost.count());
+                + store.location() + ", key=" + auditor.firstLostKey() + ", lostOffsets=" + lost.count());
         lost.ranges().stream()
                 .limit(RANGES_SHOWN)
                 .forEach(range -> text.append(", fromOffset=" + range.from() + ", nextOffset=" + range.next()));

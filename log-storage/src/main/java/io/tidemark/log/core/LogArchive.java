@@ -45,6 +45,7 @@ public final class LogArchive {
     private final UploadProgress progress;
     private final ArchiveOwnership ownership;
     private final UploadRounds rounds;
+    private final ArchiveAudit audit;
     private final ArchiveThreads threads;
     private final Object storeKey;
     private final String location;
@@ -76,7 +77,8 @@ public final class LogArchive {
         source = new UploadSource(owners, log.reader(), positionsDirectory);
         progress = new UploadProgress(owners);
         ownership = new ArchiveOwnership(log, topicId, known, access, new CatchUp(log, source, positionsDirectory));
-        rounds = new UploadRounds(log, source, progress, ownership.claim(), access.pace());
+        audit = new ArchiveAudit(segments, source, progress, access.reader().store());
+        rounds = new UploadRounds(log, source, progress, ownership.claim(), access.pace(), audit.auditor());
     }
 
     /** See {@link ArchiveOwnership#connect}. */
@@ -98,7 +100,7 @@ public final class LogArchive {
         if (fence != null) {
             progress.failed(fence);
         }
-        turn = threads.add(storeKey, progress, access.pace(), this::run, rounds.audit());
+        turn = threads.add(storeKey, progress, access.pace(), this::run, audit);
         wake();
     }
 
@@ -201,18 +203,14 @@ public final class LogArchive {
             }
         }
         boolean isInterrupted = Thread.interrupted();
-        boolean mayWait = true;
-        for (final Map.Entry<LogArchive, Long> next : tickets.entrySet()) {
-            try {
-                if (mayWait) {
-                    Objects.requireNonNull(next.getKey().turn).awaitLast(next.getValue());
-                }
-            } catch (final InterruptedException e) {
-                isInterrupted = true;
-                mayWait = false;
+        try {
+            for (final Map.Entry<LogArchive, Long> next : tickets.entrySet()) {
+                Objects.requireNonNull(next.getKey().turn).awaitLast(next.getValue());
             }
-            next.getKey().warnIfUnfinished(next.getValue());
+        } catch (final InterruptedException e) {
+            isInterrupted = true;
         }
+        tickets.forEach(LogArchive::warnIfUnfinished);
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }

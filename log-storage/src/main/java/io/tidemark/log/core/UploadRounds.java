@@ -12,6 +12,7 @@ import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.RemoteRange;
 import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.upload.Audit;
+import io.tidemark.log.upload.Auditor;
 import io.tidemark.log.upload.Claim;
 import io.tidemark.log.upload.Entry;
 import io.tidemark.log.upload.EntryTree;
@@ -50,7 +51,7 @@ final class UploadRounds {
     private final UploadSource source;
     private final UploadProgress progress;
     private final Claim claim;
-    private final ArchiveAudit audit;
+    private final Auditor auditor;
     private final ClosePace pace;
     private @Nullable Uploader uploader;
     private long target = NO_ROUND;
@@ -59,7 +60,8 @@ final class UploadRounds {
     private long checkedMs;
     private long maintainAtMs = Long.MIN_VALUE;
 
-    UploadRounds(OpenLog log, UploadSource source, UploadProgress progress, Claim claim, ClosePace pace) {
+    UploadRounds(
+            OpenLog log, UploadSource source, UploadProgress progress, Claim claim, ClosePace pace, Auditor auditor) {
         final LogOwners owners = log.owners();
         status = owners.status();
         segments = owners.segments();
@@ -71,13 +73,9 @@ final class UploadRounds {
         this.progress = progress;
         this.claim = claim;
         this.pace = pace;
-        audit = new ArchiveAudit(segments, source, progress);
+        this.auditor = auditor;
         roundMs = clock.nowMs();
         checkedMs = roundMs;
-    }
-
-    ArchiveAudit audit() {
-        return audit;
     }
 
     /** Continues after a claim of this run. */
@@ -161,7 +159,9 @@ final class UploadRounds {
         final boolean hasWorked;
         pace.optional(true);
         try {
-            checkBeforeDeletion(writer);
+            if (!progress.isClosing()) {
+                checkBeforeDeletion(writer);
+            }
             progress.succeeded();
             hasWorked = maintain(writer);
         } finally {
@@ -222,7 +222,7 @@ final class UploadRounds {
         }
         final long compactions = segments.view().compactions();
         try {
-            final Entry lost = audit.takeReplacement();
+            final Entry lost = auditor.takeReplacement();
             if (lost != null) {
                 writer.replace(lost, source.state());
             }
@@ -246,7 +246,7 @@ final class UploadRounds {
     /** Checks objects whose records retention wants to delete. A missing one is looked for again at every step. */
     private void checkBeforeDeletion(Uploader writer) throws IOException {
         final RemoteRange remote = segments.remote();
-        for (int i = 0; i < CHECKS_MAX && !progress.isClosing() && (remote.isCheckDue() || remote.isCheckBlocked()); i++) {
+        for (int i = 0; i < CHECKS_MAX && (remote.isCheckDue() || remote.isCheckBlocked()); i++) {
             final LocalState state = source.state();
             final long from = Math.max(remote.checkedBelow(), state.startOffset());
             try {
@@ -258,7 +258,7 @@ final class UploadRounds {
                                 "an object of the archive was missing or corrupt, and was uploaded again: key="
                                         + entry.key()));
                 // That has read only the index.
-                final long doubt = audit.firstInDoubt(from);
+                final long doubt = auditor.firstInDoubt(from);
                 remote.checked(Math.max(from, Math.min(next, doubt)), doubt == from);
                 if (doubt == from) {
                     return;

@@ -6,7 +6,10 @@ import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.upload.Inspection.Depth;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,22 +23,6 @@ import org.jspecify.annotations.Nullable;
  * examined again from time to time.
  */
 public final class Auditor {
-    /** What a suspect or lost range led to. */
-    public interface Listener {
-        /** An object was missing or corrupt, and was uploaded again. */
-        void repaired(Entry entry);
-
-        /** The disk has the records of a lost object or page, but not its bytes; see {@link Uploader#replace}. */
-        void needsReplacement(Entry entry);
-    }
-
-    /**
-     * What is wrong with the archive.
-     *
-     * @param key the first object that was found to be lost
-     */
-    public record Findings(OffsetRanges suspects, OffsetRanges lost, String key) {}
-
     private static final long PAUSE_MS = 100;
     private static final long HOUR_MS = 3_600_000;
     private static final long DAY_MS = 24 * HOUR_MS;
@@ -51,13 +38,17 @@ public final class Auditor {
 
     private final ObjectStore store;
     private final Supplier<BatchInput> log;
-    private final Listener listener;
+    private final Consumer<Entry> onRepaired;
     private final List<Pass> passes = List.of(
             new Pass(Depth.KEYS, new Pace(8 << 20, 2 << 20)),
-            new Pass(Depth.ENDS, new Pace(1 << 20, 256 << 10)),
+            new Pass(Depth.INDEXES, new Pace(1 << 20, 256 << 10)),
             new Pass(Depth.BLOCKS, new Pace(16 << 20, 2 << 20)));
     private final Pace rechecks = new Pace(4 << 20, 1 << 20);
-    private volatile Findings findings = new Findings(OffsetRanges.NONE, OffsetRanges.NONE, "");
+    // An offset is added to the lost ones before it leaves the suspects, so readers take the suspects first.
+    private volatile OffsetRanges suspects = OffsetRanges.NONE;
+    private volatile OffsetRanges lost = OffsetRanges.NONE;
+    private volatile String firstLostKey = "";
+    private volatile @Nullable Entry toReplace;
 
     /** What the store has under {@link Audit#LOST_KEY}; null until that is read. */
     private @Nullable OffsetRanges saved;
@@ -130,14 +121,33 @@ public final class Auditor {
         }
     }
 
-    public Auditor(ObjectStore store, Supplier<BatchInput> log, Listener listener) {
+    /** {@code onRepaired} receives each object that was uploaded again. */
+    public Auditor(ObjectStore store, Supplier<BatchInput> log, Consumer<Entry> onRepaired) {
         this.store = store;
         this.log = log;
-        this.listener = listener;
+        this.onRepaired = onRepaired;
     }
 
-    public Findings findings() {
-        return findings;
+    public OffsetRanges lost() {
+        return lost;
+    }
+
+    public String firstLostKey() {
+        return firstLostKey;
+    }
+
+    /** Returns the first offset from one on whose object may be corrupt, or {@link Long#MAX_VALUE}. */
+    public long firstInDoubt(long offset) {
+        return Math.min(suspects.ceiling(offset), lost.ceiling(offset));
+    }
+
+    /** Returns, once, a lost object or page whose records the disk has; see {@link Uploader#replace}. */
+    public @Nullable Entry takeReplacement() {
+        final Entry taken = toReplace;
+        if (taken != null) {
+            toReplace = null;
+        }
+        return taken;
     }
 
     /**
@@ -152,48 +162,43 @@ public final class Auditor {
             saved = Audit.readLost(store);
             suspect(saved);
         }
-        findings = new Findings(findings.suspects.from(start), findings.lost.from(start), findings.key);
-        if (!findings.suspects.isEmpty()) {
-            examine(findings.suspects, manifest, local);
+        clear(0, start);
+        final Pass next = nextPass();
+        if (!suspects.isEmpty()) {
+            examine(suspects, manifest, local);
+            recheckFrom = 0;
             recheckMs = RECHECK_MS_MIN;
             rechecks.dueMs = nowMs + recheckMs;
-        } else if (!findings.lost.isEmpty() && nowMs >= rechecks.dueMs) {
+        } else if (!lost.isEmpty() && nowMs >= rechecks.dueMs) {
             recheck(manifest, local);
-        } else {
-            final Pass next = nextPass();
-            if (nowMs >= next.pace.dueMs) {
-                // A pass that keeps failing must not keep the others from their turn.
-                next.pace.dueMs = nowMs;
-                next.step(manifest, start, nowMs);
-            }
+        } else if (nowMs >= next.pace.dueMs) {
+            // A pass that keeps failing must not keep the others from their turn.
+            next.pace.dueMs = nowMs;
+            next.step(manifest, start, nowMs);
         }
-        if (!findings.suspects.isEmpty()) {
+        if (!suspects.isEmpty()) {
             return PAUSE_MS;
         }
-        if (!findings.lost.equals(saved)) {
-            save(findings.lost);
+        if (!lost.equals(saved)) {
+            save();
         }
-        final long dueMs = Math.min(nextPass().pace.dueMs, findings.lost.isEmpty() ? Long.MAX_VALUE : rechecks.dueMs);
+        final long dueMs = Math.min(nextPass().pace.dueMs, lost.isEmpty() ? Long.MAX_VALUE : rechecks.dueMs);
         return dueMs <= nowMs ? 0 : dueMs - nowMs;
     }
 
     private Pass nextPass() {
-        Pass first = passes.get(0);
-        for (final Pass pass : passes) {
-            first = pass.pace.dueMs < first.pace.dueMs ? pass : first;
-        }
-        return first;
+        return Collections.min(passes, Comparator.comparingLong(pass -> pass.pace.dueMs));
     }
 
     private void suspect(OffsetRanges found) {
         OffsetRanges added = found;
-        for (final OffsetRanges.Range known : findings.lost.ranges()) {
+        for (final OffsetRanges.Range known : lost.ranges()) {
             added = added.without(known.from(), known.next());
         }
-        findings = new Findings(added, findings.lost, findings.key);
+        suspects = added;
     }
 
-    private void save(OffsetRanges lost) {
+    private void save() {
         try {
             Audit.writeLost(store, lost);
             saved = lost;
@@ -204,15 +209,13 @@ public final class Auditor {
 
     /** Looks for objects that were put back. Once it finds one, it hurries through the others. */
     private void recheck(Manifest manifest, LocalState local) throws IOException {
-        final OffsetRanges before = findings.lost;
-        final Examined examined =
-                examine(recheckFrom < before.end() ? before.from(recheckFrom) : before, manifest, local);
-        recheckFrom = examined.nextOffset;
-        if (findings.lost.count() < before.count()) {
+        final OffsetRanges before = lost;
+        final long costBytes = examine(recheckFrom < before.end() ? before.from(recheckFrom) : before, manifest, local);
+        if (lost.count() < before.count()) {
             rechecks.leftBytes = rechecks.burstBytes;
             recheckMs = RECHECK_MS_MIN;
         }
-        rechecks.spend(examined.costBytes, manifest, local.storeMs());
+        rechecks.spend(costBytes, manifest, local.storeMs());
         if (recheckFrom >= before.end()) {
             recheckFrom = 0;
             rechecks.dueMs = Math.max(rechecks.dueMs, local.storeMs() + recheckMs);
@@ -220,41 +223,35 @@ public final class Auditor {
         }
     }
 
-    private record Examined(long nextOffset, long costBytes) {}
-
-    /** Decides about the first of some offsets. */
-    private Examined examine(OffsetRanges offsets, Manifest known, LocalState local) throws IOException {
+    /** Decides about the first of some offsets, and moves {@link #recheckFrom} past them. Returns what that cost. */
+    private long examine(OffsetRanges offsets, Manifest known, LocalState local) throws IOException {
         // Without the manifest, a missing object may mean that the store is not mounted.
         final Manifest manifest = Audit.currentManifest(store, known.writer());
         final Inspection inspection = new Inspection(store, manifest);
         final long start = Math.max(manifest.startOffset(), local.deletedBelow());
         final List<DamagedObjectException> failed = new ArrayList<>();
-        long next = start;
         clear(0, start);
-        for (OffsetRanges left = offsets.from(start);
-                !left.isEmpty() && !inspection.isSpent();
-                left = left.from(next)) {
+        OffsetRanges left = offsets.from(start);
+        while (!left.isEmpty() && !inspection.isSpent()) {
             final long offset = left.first().from();
             try {
-                next = verifyOrRepair(inspection, offset, local);
-                clear(offset, next);
+                recheckFrom = verifyOrRepair(inspection, offset, local);
+                clear(offset, recheckFrom);
             } catch (final DamagedObjectException e) {
                 failed.add(e);
-                next = e.nextOffset();
+                recheckFrom = e.nextOffset();
             }
+            left = left.from(recheckFrom);
         }
-        if (!failed.isEmpty()) {
-            final Manifest later = Audit.currentManifest(store, known.writer());
-            failed.removeIf(e -> !inspection.isConfirmedBy(later, e.nextOffset() - 1));
-            failed.forEach(e -> lose(e, start));
-        }
+        final Manifest later = failed.isEmpty() ? manifest : Audit.currentManifest(store, known.writer());
+        failed.removeIf(e -> !inspection.isConfirmedBy(later, e.nextOffset() - 1));
+        failed.forEach(e -> lose(e, start));
         failed.stream()
                 .map(DamagedObjectException::entry)
                 .filter(entry -> manifest.compacts() || local.startOffset() <= Math.max(start, entry.baseOffset()))
                 .findFirst()
-                .ifPresent(listener::needsReplacement);
-        return new Examined(
-                next, inspection.costBytes() + 2L * manifest.encode().length());
+                .ifPresent(entry -> toReplace = entry);
+        return inspection.costBytes() + 2L * manifest.encode().length();
     }
 
     private long verifyOrRepair(Inspection inspection, long offset, LocalState local) throws IOException {
@@ -268,7 +265,7 @@ public final class Auditor {
                 throw e;
             }
             final long next = inspection.verify(offset);
-            listener.repaired(entry);
+            onRepaired.accept(entry);
             return next;
         }
     }
@@ -283,17 +280,16 @@ public final class Auditor {
     }
 
     private void clear(long from, long next) {
-        findings = new Findings(findings.suspects.without(from, next), findings.lost.without(from, next), findings.key);
+        suspects = suspects.without(from, next);
+        lost = lost.without(from, next);
     }
 
     private void lose(DamagedObjectException damage, long start) {
         final long from = Math.max(start, damage.fromOffset());
-        final OffsetRanges lost = findings.lost.with(from, damage.nextOffset());
-        findings = new Findings(
-                findings.suspects.without(from, damage.nextOffset()),
-                lost,
-                lost.isEmpty() || lost.first().from() < from
-                        ? findings.key
-                        : damage.entry().key());
+        if (from <= lost.ceiling(0)) {
+            firstLostKey = damage.entry().key();
+        }
+        lost = lost.with(from, damage.nextOffset());
+        suspects = suspects.without(from, damage.nextOffset());
     }
 }

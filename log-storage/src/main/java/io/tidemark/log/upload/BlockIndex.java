@@ -1,6 +1,8 @@
 package io.tidemark.log.upload;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -63,6 +65,20 @@ public final class BlockIndex {
             }
         }
         return low;
+    }
+
+    /** Reads the blocks from {@code first} up to {@code end}, and returns the first corrupt one, or {@code end}. */
+    int verify(InputStream in, int first, int end) throws IOException {
+        for (int block = first; block < end; block++) {
+            final CRC32C crc = new CRC32C();
+            for (int left = length(block); left > 0; left -= BLOCK_BYTES) {
+                crc.update(in.readNBytes(Math.min(left, BLOCK_BYTES)));
+            }
+            if ((int) crc.getValue() != crc(block)) {
+                return block;
+            }
+        }
+        return end;
     }
 
     /** Builds the index of batches that are added in order. */

@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +17,8 @@ final class Inspection {
     enum Depth {
         /** A listing finds missing objects. Pages are verified on the way. */
         KEYS,
-        /** The last byte finds truncated objects. */
-        ENDS,
+        /** The index is at the end of an object, so it finds truncated ones. */
+        INDEXES,
         /** The checksums find every change. */
         BLOCKS
     }
@@ -80,11 +79,11 @@ final class Inspection {
             final Entry entry = find(offset);
             if (entry == null) {
                 return Long.MAX_VALUE;
-            }
-            if (depth == Depth.BLOCKS) {
+            } else if (depth == Depth.BLOCKS) {
                 return readBlocks(entry, offset, STEP_BYTES);
-            }
-            if (!(depth == Depth.KEYS ? isListed(entry) : hasEnd(entry))) {
+            } else if (depth == Depth.INDEXES) {
+                readIndex(entry);
+            } else if (!isListed(entry)) {
                 suspects = suspects.with(offset, entry.endOffset());
             }
             return entry.endOffset();
@@ -142,18 +141,15 @@ final class Inspection {
         return listed.contains(entry.key());
     }
 
-    private boolean hasEnd(Entry entry) throws IOException {
+    private BlockIndex readIndex(Entry entry) throws IOException {
         requests++;
-        try (InputStream in = store.read(entry.key(), entry.objectBytes() - 1, 1)) {
-            return in != null && in.read() >= 0;
-        }
+        otherBytes += entry.indexBytes();
+        return new BlockIndex(EntryTree.readIndex(store, entry));
     }
 
     /** Verifies the block of an offset, and as many more as fit a size. Returns the offset after them. */
     private long readBlocks(Entry entry, long offset, int bytesMax) throws IOException {
-        requests++;
-        otherBytes += entry.indexBytes();
-        final BlockIndex index = new BlockIndex(EntryTree.readIndex(store, entry));
+        final BlockIndex index = readIndex(entry);
         final int first = index.find(offset);
         if (first == index.blocks()) {
             return entry.endOffset();
@@ -164,30 +160,15 @@ final class Inspection {
         }
         requests++;
         final long length = index.position(end) - index.position(first);
-        final byte[] buffer = new byte[(int) Math.min(length, BlockIndex.BLOCK_BYTES)];
         try (InputStream in = EntryTree.open(store, entry, index.position(first), length)) {
-            for (int block = first; block < end; block++) {
-                if (!matches(in, buffer, index.length(block), index.crc(block))) {
-                    otherBytes += index.position(end) - index.position(block);
-                    final long from = block == 0 ? entry.baseOffset() : index.endOffset(block - 1);
-                    throw new DamagedObjectException("corrupt", store, entry, from, index.endOffset(block));
-                }
-                verifiedBytes += index.length(block);
+            final int intact = index.verify(in, first, end);
+            verifiedBytes += index.position(intact) - index.position(first);
+            otherBytes += index.position(end) - index.position(intact);
+            if (intact < end) {
+                final long from = intact == 0 ? entry.baseOffset() : index.endOffset(intact - 1);
+                throw new DamagedObjectException("corrupt", store, entry, from, index.endOffset(intact));
             }
         }
         return end == index.blocks() ? entry.endOffset() : index.endOffset(end - 1);
-    }
-
-    private static boolean matches(InputStream in, byte[] buffer, int length, int expectedCrc) throws IOException {
-        final CRC32C crc = new CRC32C();
-        for (int left = length; left > 0; ) {
-            final int count = in.readNBytes(buffer, 0, Math.min(left, buffer.length));
-            if (count == 0) {
-                return false;
-            }
-            crc.update(buffer, 0, count);
-            left -= count;
-        }
-        return (int) crc.getValue() == expectedCrc;
     }
 }

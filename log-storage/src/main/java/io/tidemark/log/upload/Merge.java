@@ -5,6 +5,7 @@ import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.memory.Buffers;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -145,17 +146,10 @@ final class Merge {
         return measure(() -> inputOf(batches), parts);
     }
 
-    private static boolean isIntact(Entry entry, byte[] object) {
-        if (Entry.crcOf(object, (int) entry.bytes(), entry.indexBytes()) != entry.indexCrc()) {
-            return false;
-        }
+    private static boolean isIntact(Entry entry, byte[] object) throws IOException {
         final BlockIndex index = new BlockIndex(Arrays.copyOfRange(object, (int) entry.bytes(), object.length));
-        for (int block = 0; block < index.blocks(); block++) {
-            if (Entry.crcOf(object, (int) index.position(block), index.length(block)) != index.crc(block)) {
-                return false;
-            }
-        }
-        return true;
+        return Entry.crcOf(object, (int) entry.bytes(), entry.indexBytes()) == entry.indexCrc()
+                && index.verify(new ByteArrayInputStream(object), 0, index.blocks()) == index.blocks();
     }
 
     /** Reads the batches of objects, which are given by their end offsets. */

@@ -38,6 +38,12 @@ public record OffsetRanges(List<Range> ranges) {
         return ranges.get(ranges.size() - 1).next;
     }
 
+    /** Returns the first offset from one on, or the largest number. */
+    long ceiling(long offset) {
+        final OffsetRanges left = from(offset);
+        return left.isEmpty() ? Long.MAX_VALUE : left.first().from;
+    }
+
     /** Returns the offsets from one on. */
     public OffsetRanges from(long offset) {
         return without(0, offset);

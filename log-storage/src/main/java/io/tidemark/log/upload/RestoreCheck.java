@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a restore finds out about records that it leaves in the archive. It lists every object, and examines what the
- * writer's {@link Auditor} has reported. It verifies every byte of a small archive. Of a larger one, it checks the
- * length of some objects. The writer may be running. Deterministic.
+ * writer's {@link Auditor} has reported. It verifies every byte of a small archive. Of a larger one, it reads the
+ * indexes of some objects. The writer may be running. Deterministic.
  *
  * @param verifiedBytes the size of the batches that were downloaded and are intact
  * @param lost the offsets that were found missing or corrupt
@@ -22,7 +22,7 @@ public record RestoreCheck(
     /** Two for each object. */
     private static final int BLOCK_REQUESTS_MAX = 2_000;
 
-    private static final int END_REQUESTS_MAX = 256;
+    private static final int INDEX_REQUESTS_MAX = 256;
 
     /** Runs the check, and reports the bytes of each download. */
     public static RestoreCheck run(ObjectStore store, Manifest manifest, LongConsumer progress) throws IOException {
@@ -41,9 +41,9 @@ public record RestoreCheck(
             offset = inspection.advance(Depth.BLOCKS, offset);
             progress.accept(inspection.verifiedBytes() - before);
         }
-        requestsMax = inspection.requests() + END_REQUESTS_MAX;
+        requestsMax = inspection.requests() + INDEX_REQUESTS_MAX;
         while (offset < end && inspection.requests() < requestsMax) {
-            offset = inspection.advance(Depth.ENDS, offset);
+            offset = inspection.advance(Depth.INDEXES, offset);
         }
         OffsetRanges suspects = inspection.suspects();
         for (final OffsetRanges.Range range : Audit.readLost(store).ranges()) {

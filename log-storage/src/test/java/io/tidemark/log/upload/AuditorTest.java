@@ -1,6 +1,7 @@
 package io.tidemark.log.upload;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The pace and the verdicts of an audit and of a restore's check, in virtual time. The disk has no record. */
-class AuditorTest implements Auditor.Listener {
+class AuditorTest {
     private static final long DAY_MS = 86_400_000;
 
     private final MemoryObjectStore memory = new MemoryObjectStore();
@@ -40,16 +41,6 @@ class AuditorTest implements Auditor.Listener {
                 downloadedBytes += result instanceof List<?> keys ? 270L * keys.size() : 0;
                 return result;
             });
-
-    @Override
-    public void repaired(Entry entry) {
-        throw new AssertionError(entry);
-    }
-
-    @Override
-    public void needsReplacement(Entry entry) {
-        throw new AssertionError(entry);
-    }
 
     /** Stores objects of one block and ten offsets each. */
     private void storeObjects(int count, int bytes) {
@@ -92,7 +83,9 @@ class AuditorTest implements Auditor.Listener {
                 () -> {
                     throw new AssertionError("the disk has no record");
                 },
-                this);
+                entry -> {
+                    throw new AssertionError(entry);
+                });
     }
 
     private void runFor(Auditor auditor, Manifest manifest, long durationMs) throws IOException {
@@ -101,6 +94,7 @@ class AuditorTest implements Auditor.Listener {
             final LocalState local = new LocalState(
                     end, 0, end, 0, RetentionRules.KEEP_ALL, Manifest.Compaction.NONE, Map.of(), null, nowMs, 0);
             nowMs = Math.min(endMs, nowMs + auditor.step(manifest, local));
+            assertNull(auditor.takeReplacement());
         }
     }
 
@@ -137,7 +131,7 @@ class AuditorTest implements Auditor.Listener {
         runFor(auditor, outdated, DAY_MS);
         memory.objects().clear();
         assertThrows(IOException.class, () -> runFor(auditor, outdated, DAY_MS));
-        assertEquals(OffsetRanges.NONE, auditor.findings().lost());
+        assertEquals(OffsetRanges.NONE, auditor.lost());
     }
 
     @Test
@@ -155,7 +149,7 @@ class AuditorTest implements Auditor.Listener {
         final Auditor next = newAuditor();
         final Manifest reopened = publish(2, 0, 1L << 30);
         runFor(next, reopened, 1);
-        assertEquals(corrupt, next.findings().lost());
+        assertEquals(corrupt, next.lost());
         memory.objects().remove(entries.get(1_200).key());
         final RestoreCheck check = RestoreCheck.run(store, reopened, bytes -> {});
         assertEquals(corrupt.with(12_000, 12_010), check.lost());
