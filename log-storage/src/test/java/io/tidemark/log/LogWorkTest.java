@@ -116,7 +116,7 @@ class LogWorkTest {
                             repeat(log, each -> each.append(large));
                         }
                     })
-                    .assertAtMost(MAPPINGS, SystemFileSystem.limitsSizes() ? 5 : 3);
+                    .assertAtMost(MAPPINGS, 9);
         } finally {
             store.abandon();
         }

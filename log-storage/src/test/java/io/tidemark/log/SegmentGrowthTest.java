@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -75,6 +76,76 @@ class SegmentGrowthTest {
         return Files.size(root.resolve("log-0").resolve(LogFile.SEGMENT.nameAt(baseOffset)));
     }
 
+    /** A quarter of the file is unused, so that a copy ends with zeros although the log grows during it. */
+    private static void assertProportional(long recordBytes, long fileBytes) {
+        assertTrue(
+                fileBytes <= 4 * Math.max(MIB, recordBytes) && recordBytes <= fileBytes - fileBytes / 4,
+                () -> "recordBytes=" + recordBytes + ", fileBytes=" + fileBytes);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldKeepTheLengthOfTheFileProportionalToItsRecords(boolean isStandalone) throws IOException {
+        for (int run = 1; run <= 2; run++) {
+            final LogStore store =
+                    LogStore.open(root, LogStoreConfig.defaults(), new SystemFileSystem(), () -> 0, () -> 0);
+            try {
+                final Log log = isStandalone
+                        ? StandaloneLogs.open(store, LogConfig.defaults(), false)
+                        : store.openLog(new TopicPartition("log", 0), new UUID(1, 1), LogConfig.defaults());
+                while (log.sizeBytes() < run * 5L * MIB) {
+                    TestBatches.append(log, 0, "v".repeat(run * 20_000));
+                    store.maintain();
+                    assertProportional(log.sizeBytes(), fileBytes(0));
+                }
+                if (run == 2) {
+                    log.truncateTo(10);
+                    TestBatches.append(log, 0, "v");
+                    store.maintain();
+                    assertTrue(fileBytes(0) < log.sizeBytes());
+                    assertEquals(MIB, fileBytes(10));
+                }
+            } finally {
+                store.abandon();
+            }
+        }
+    }
+
+    @Test
+    void shouldLetMaintenanceMapAheadAndUnmap() throws IOException {
+        final MemoryFileSystem disk = new MemoryFileSystem(4 * MIB);
+        final Path data = Path.of("/data");
+        final Path file = data.resolve("log-0").resolve(LogFile.SEGMENT.nameAt(0));
+        try (Log log =
+                open(data, disk, LogConfig.builder().segmentBytes(4 * MIB).build())) {
+            appendUntilTheFileHas(2 * MIB, log, disk, file);
+            assertEquals(2, disk.mappings());
+            appendUpTo(log, 3 * MIB / 4 + 1, 10_000);
+            assertEquals(2, disk.mappings());
+            maintainUntilIdle(log);
+            assertEquals(1, disk.mappings());
+
+            appendUntilTheFileHas(4 * MIB, log, disk, file);
+            assertEquals(2, disk.mappings());
+            assertRecords(log, log.logEndOffset(), 10_000);
+        }
+        assertEquals(0, disk.mappings());
+    }
+
+    private static void maintainUntilIdle(Log log) {
+        while (log.maintain() > 0) {
+            Thread.onSpinWait();
+        }
+    }
+
+    private static void appendUntilTheFileHas(int bytes, Log log, FileSystem disk, Path file) throws IOException {
+        while (disk.sizeOf(file) < bytes) {
+            log.append(value(log.logEndOffset(), 10_000));
+            assertTrue(disk.sizeOf(file) < bytes, "an append has mapped the file");
+            log.maintain();
+        }
+    }
+
     // One size for each way to write: through the mapping, into preallocated blocks, and beyond them.
     @ParameterizedTest
     @CsvSource({"1000, PAGE_CACHE", "10000, PAGE_CACHE", "900000, PAGE_CACHE", "10000, FSYNCED"})
@@ -88,15 +159,15 @@ class SegmentGrowthTest {
                                 .build());
                 LogSlice first = new LogSlice()) {
             appendUpTo(log, 1, length);
-            assertEquals(MIB, fileBytes(0));
+            assertEquals(length > 3 * MIB / 4 ? 2 * MIB : MIB, fileBytes(0));
             assertTrue(log.read(0, 1, Long.MAX_VALUE, first));
             final List<String> before = TestBatches.records(first);
 
             appendUpTo(log, MIB + 1, length);
             log.maintain();
-            assertEquals(4 * MIB, fileBytes(0));
+            assertProportional(log.sizeBytes(), fileBytes(0));
             appendUpTo(log, 4 * MIB + 1, length);
-            assertEquals(SystemFileSystem.limitsSizes() ? 16 * MIB : SEGMENT_BYTES, fileBytes(0));
+            assertEquals(8 * MIB, fileBytes(0));
             assertRecords(log, log.logEndOffset(), length);
 
             // The file must not be cut below the oldest of its mappings.
@@ -113,6 +184,7 @@ class SegmentGrowthTest {
         try (Log log =
                 open(data, disk, LogConfig.builder().segmentBytes(3 * MIB).build())) {
             appendUpTo(log, 2 * MIB, 500_000);
+            maintainUntilIdle(log);
             assertEquals(1, disk.mappings());
             appendUpTo(log, 3 * MIB + 1, 500_000);
             assertEquals(3 * MIB, disk.sizeOf(data.resolve("log-0").resolve(LogFile.SEGMENT.nameAt(6))));
@@ -215,33 +287,6 @@ class SegmentGrowthTest {
         }
         try (Log log = Log.open(root.resolve("data"))) {
             assertRecords(log, log.logEndOffset(), 100_000);
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"--as=1099511627776", "--fsize=1099511627776"})
-    @Tag("slow")
-    void shouldKeepGrowingInStepsUnderALimitOfTheProcess(String limit) throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/prlimit")), "prlimit is missing; Debian has it in util-linux");
-        try (ForkedJvm child = ForkedJvm.start(
-                List.of("/usr/bin/prlimit", limit),
-                root,
-                Stepper.class,
-                List.of(root.resolve("data").toString()))) {
-            assertTrue(child.awaitSuccess().contains("MiB=16;"));
-        }
-    }
-
-    /** Prints the size of the file of a log with 5 MiB. */
-    static final class Stepper {
-        private Stepper() {}
-
-        public static void main(String[] arguments) throws IOException {
-            try (Log log = Log.open(Path.of(arguments[0]))) {
-                appendUpTo(log, 5 * MIB, 100_000);
-                System.out.println(
-                        "MiB=" + Files.size(Path.of(arguments[0], "log-0", LogFile.SEGMENT.nameAt(0))) / MIB + ";");
-            }
         }
     }
 

@@ -78,8 +78,10 @@ public final class SystemFileSystem implements FileSystem {
     /**
      * Returns whether this process started with a limit on the size of a file or on its address space.
      *
-     * @return true if logs should map little more than they hold
+     * @return true if there is such a limit
+     * @deprecated logs no longer depend on it, because their mappings always grow with their records
      */
+    @Deprecated
     public static boolean limitsSizes() {
         return LIMITS_SIZES;
     }

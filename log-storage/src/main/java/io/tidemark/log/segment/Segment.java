@@ -70,6 +70,8 @@ public final class Segment {
     private boolean isWritable;
 
     private final List<MappedFile> replaced = new ArrayList<>(0);
+    /** References of the writer's earlier mappings, which spare the appender the time to unmap them. */
+    private volatile List<MappedFile> outgrown = List.of();
 
     /**
      * Creates an instance.
@@ -290,6 +292,31 @@ public final class Segment {
         }
     }
 
+    /** Keeps the writer's mapping beyond the next {@link #pin}, at most until the segment is evicted or retired. */
+    synchronized void keepOutgrown() {
+        final MappedFile current = mapping;
+        if (isWritable && current != null) {
+            final List<MappedFile> kept = new ArrayList<>(outgrown);
+            kept.add(current);
+            if (current.tryRetain()) {
+                outgrown = kept;
+            }
+        }
+    }
+
+    void releaseOutgrown() {
+        if (!outgrown.isEmpty()) {
+            final List<MappedFile> kept;
+            synchronized (this) {
+                kept = outgrown;
+                outgrown = List.of();
+            }
+            for (int i = 0; i < kept.size(); i++) {
+                kept.get(i).release();
+            }
+        }
+    }
+
     /** Keeps the file mapped until {@link #retire()}, so that readers of an older view survive its renaming. */
     public synchronized void hold() {
         pinned = true;
@@ -364,6 +391,7 @@ public final class Segment {
                 indexes.drop(replaced);
             }
         }
+        releaseOutgrown();
         if (dropped != null) {
             dropped.release();
         }
@@ -383,6 +411,7 @@ public final class Segment {
         final MappedFile dropped;
         final FileHandle open;
         final List<MappedFile> leased;
+        releaseOutgrown();
         synchronized (this) {
             // Allocate first, so that the call can be repeated if the heap is full.
             dropped = mapping;

@@ -8,7 +8,6 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
@@ -24,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * frequent, and takes a replica's large batches. The mapping is written only where zeros have allocated the blocks, so
  * a full disk causes an exception and never a SIGBUS.
  *
- * <p>The file and its mapping grow in steps. The owner maps the file again before it writes beyond the mapping, and
- * readers keep the old mapping until they release it. Preallocation stops at the end of the mapping, so that no page is
- * prepared twice.
+ * <p>The file and its mapping double when the batches fill three quarters of them, so the file ends with zeros until
+ * it has the segment's full size. Maintenance maps the next size ahead of the owner, prepares the pages there, and
+ * unmaps the earlier sizes. Readers keep an old mapping until they release it.
  *
  * <p>Only the owner thread writes. The maintenance thread preallocates, as does the owner when it runs out of space.
  * The monitor serializes writes beyond the allocated part, and is not taken by a write that has room.
@@ -57,14 +56,18 @@ public final class SegmentWriter {
             boolean isGathering,
             boolean storesAllSizes) {}
 
+    /**
+     * One size of the file and its mapping.
+     *
+     * @param bytes the size
+     * @param limit a batch that ends beyond this position needs a larger size
+     */
+    private record Mapping(MappedFile file, int bytes, int limit) {}
+
     private static final int PAGE = 4096;
     private static final int MAPPED_MIN = 1 << 20;
-    private static final int MAPPED_FACTOR = 4;
-    /**
-     * A larger log maps whole segments, because each step stops preallocation and unmaps the written pages. Under a
-     * limit of the process it continues in steps, which leaves the address space to the host.
-     */
-    private static final int STEPPED_MAX = 4 << 20;
+    /** The first size of a segment in a log that already holds as much. */
+    private static final int FIRST_MAPPED_MAX = 4 << 20;
 
     private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
     /**
@@ -102,10 +105,16 @@ public final class SegmentWriter {
     /** Whether the last batch borrowed the gatherer. The appender's. */
     private boolean isBorrowed;
 
-    /** The mapping, whose reference the segment holds. The appender replaces it under the monitor. */
+    /** The mapping whose reference the segment holds. Only the appender replaces it. */
+    private volatile Mapping current;
+    /** The contents of {@link #current}. The appender's. */
     private MutableDirectBuffer buffer = Buffers.empty();
-    /** The end of the mapping, or the capacity if the file is not mapped. Guarded by this. */
-    private int mapped;
+    /** The limit of {@link #current}. The appender's. */
+    private int limit;
+    /** Either {@link #current}, or its successor, whose reference this writer holds. Replaced under the monitor. */
+    private volatile Mapping newest;
+    /** Whether mapping ahead has failed, which near a limit of the process is slow. Guarded by this. */
+    private boolean hasMappingFailed;
 
     private final int capacity;
     /** Extents grow with the bytes written since this size, so reopening a large segment preallocates little. */
@@ -172,42 +181,64 @@ public final class SegmentWriter {
 
         allocated = size;
         initialSize = size;
-        map(size);
+        newest = map(size);
+        current = newest;
+        install(current);
     }
 
-    /** Maps the file at least up to a position. Near a limit of the process, it takes a small step. */
-    private void map(int end) throws IOException {
+    /** Maps the file for batches up to a position. Near a limit of the process, it takes a small step. */
+    private Mapping map(int end) throws IOException {
         long step = MAPPED_MIN;
-        while (step < Math.max(end, settings.logBytes())) {
-            step *= MAPPED_FACTOR;
+        while (step - step / 4 < end || step < Math.min(FIRST_MAPPED_MAX, settings.logBytes())) {
+            step *= 2;
         }
-        final boolean isWhole = segment.isCopied() || (step > STEPPED_MAX && !SystemFileSystem.limitsSizes());
-        final int wanted = isWhole ? capacity : (int) Math.min(capacity, step);
+        final int wanted = segment.isCopied() ? capacity : (int) Math.min(capacity, step);
         try {
-            mapExactly(wanted);
+            return new Mapping(
+                    segment.mapForAppend(file, wanted), wanted, wanted == capacity ? wanted : wanted - wanted / 4);
         } catch (final NoSpaceException e) {
+            segment.releaseOutgrown();
             final long least = ((end + end / 8L) / MAPPED_MIN + 1) * MAPPED_MIN;
             if (!e.isLimit() || least >= wanted) {
                 throw e;
             }
-            mapExactly((int) least);
+            return new Mapping(segment.mapForAppend(file, (int) least), (int) least, (int) least);
         }
     }
 
-    private void mapExactly(int bytes) throws IOException {
-        final MappedFile mapping = segment.mapForAppend(file, bytes);
-        // Before the old mapping is released, so that no Error leaves this writer with unmapped memory.
-        buffer = mapping.contents();
-        // Taken over by the segment, which keeps it until it is rolled, truncated or closed.
-        segment.pin(mapping);
-        mapped = bytes;
+    /** The segment takes over the reference, and keeps it until it is rolled, truncated or closed. */
+    private void install(Mapping mapping) {
+        final MutableDirectBuffer contents = mapping.file().contents();
+        segment.pin(mapping.file());
+        current = mapping;
+        buffer = contents;
+        limit = mapping.limit();
     }
 
-    /** Makes the mapping cover a position. The appender's, under the monitor. */
+    /** Makes the appender's mapping cover a position. It needs no monitor if maintenance has mapped ahead. */
     private void cover(int end) throws IOException {
-        if (end > mapped) {
-            Headroom.requireStack();
-            map(end);
+        if (end <= limit) {
+            return;
+        }
+        Headroom.requireStack();
+        if (end > newest.limit()) {
+            synchronized (this) {
+                if (end > newest.limit()) {
+                    replaceNewest(map(end));
+                }
+            }
+        }
+        segment.keepOutgrown();
+        install(newest);
+    }
+
+    /** Requires the monitor. */
+    @SuppressWarnings("ReferenceEquality") // compares identity, not content
+    private void replaceNewest(Mapping mapping) {
+        final Mapping before = newest;
+        newest = mapping;
+        if (before != current) {
+            before.file().release();
         }
     }
 
@@ -265,20 +296,23 @@ public final class SegmentWriter {
         final int needed = end < staleEnd ? end + Math.min(HEADER, staleEnd - end) : end;
         if (needed > allocated) {
             allocate(needed, use);
+        } else if (needed > limit) {
+            cover(needed);
         }
     }
 
     private synchronized void allocate(int end, DiskReserve.Use use) throws IOException {
+        // No stall if maintenance had to stop at the end of the mapping, or takes small steps for a small log.
+        final boolean couldBeAhead = allocated < newest.limit();
+        cover(Math.min(capacity, end));
         if (end > allocated) {
             final int extentMin = extentMin();
-            // Not counted if maintenance had to stop at the end of the mapping, or takes small steps for a small log.
-            if (allocated < mapped && (allocated == 0 || extentMin == settings.extentMin())) {
+            if (couldBeAhead && (allocated == 0 || extentMin == settings.extentMin())) {
                 stalls = stalls + 1;
             }
             final long extents = (end - (long) allocated + extentMin - 1) / extentMin;
-            cover(Math.min(capacity, end));
             final long wanted = use == DiskReserve.Use.APPEND ? allocated + extents * extentMin : end;
-            final int to = (int) Math.min(mapped, roundedUp(wanted));
+            final int to = (int) Math.min(newest.limit(), roundedUp(wanted));
             if (use == DiskReserve.Use.APPEND) {
                 takeForAppend(to);
             } else {
@@ -302,18 +336,27 @@ public final class SegmentWriter {
      *
      * @return the number of extents made, 0 or 1
      */
-    public synchronized int preallocateAhead() throws IOException {
+    public int preallocateAhead() throws IOException {
+        final int extents = preallocateExtent();
+        if (extents == 0) {
+            // Only now, because unmapping takes time from the preallocation that a fast writer waits for.
+            segment.releaseOutgrown();
+        }
+        return extents;
+    }
+
+    private synchronized int preallocateExtent() throws IOException {
         final int from = allocated;
         final int used = segment.size();
         if (stopped
                 || !isFilling
                 || used == 0
-                || from >= mapped
-                || from - used >= Math.min(settings.extentMax(), (from - initialSize + 1) / 2)) {
+                || from - used >= Math.min(settings.extentMax(), (from - initialSize + 1) / 2)
+                || (from >= newest.limit() && !mapAhead(used))) {
             return 0;
         }
         final long extent = Math.max(extentMin(), Math.min(settings.extentMax(), from - initialSize));
-        final int to = (int) Math.min(mapped, roundedUp(from + extent));
+        final int to = (int) Math.min(newest.limit(), roundedUp(from + extent));
         if (!settings.reserve().tryTake(to - (long) from)) {
             // Not an error: there is still room, and an append requests a smaller extent.
             return 0;
@@ -326,9 +369,22 @@ public final class SegmentWriter {
         return 1;
     }
 
+    /** Doubles a file that is half full. After a failure, the append that needs the room tries again. */
+    private boolean mapAhead(int used) throws IOException {
+        final Mapping last = newest;
+        if (hasMappingFailed || last.limit() > current.limit() || last.limit() == capacity || used < last.bytes() / 2) {
+            return false;
+        }
+        hasMappingFailed = true;
+        newest = map(last.limit() + 1);
+        hasMappingFailed = false;
+        return true;
+    }
+
     /** Allocates blocks by writing zeros. If appends use the mapping, also touches each page to take its fault here. */
     private void extend(int to) throws IOException {
         final int step = stalls >= LARGE_STEP_STALLS_MIN && !settings.isGathering() ? LARGE_STEP : STEP;
+        final MutableDirectBuffer pages = newest.file().contents();
         keepReserveFor(to);
         int at = allocated;
         while (at < to) {
@@ -336,7 +392,7 @@ public final class SegmentWriter {
             file.write(zeros.clear().limit(end - at), at);
             if (isStoring && !settings.isGathering()) {
                 for (long page = at; page < end; page = roundedUp(page + 1)) {
-                    buffer.putByte((int) page, (byte) 0);
+                    pages.putByte((int) page, (byte) 0);
                 }
             }
             // The appender can use each step without waiting for the whole extent.
@@ -496,13 +552,13 @@ public final class SegmentWriter {
     }
 
     private void write(ChannelWriter channel, DirectBuffer batch, int from, int length, int staged) throws IOException {
+        cover(segment.size() + length);
         if (segment.size() + length <= allocated) {
             writeParts(channel, batch, from, length, staged);
             return;
         }
         synchronized (this) {
             final int end = Math.max(allocated, segment.size() + length);
-            cover(end);
             takeForAppend(end);
             keepReserveFor(end);
             writeParts(channel, batch, from, length, staged);
@@ -562,14 +618,14 @@ public final class SegmentWriter {
 
     /** Ends appending: no extent is added any more, and the unused tail is truncated. */
     public synchronized void stop() throws IOException {
-        stopped = true;
-        index.finish();
+        abandon();
         segment.cut();
     }
 
     /** Ends appending without touching the file: what lies beyond the size may still be leased. */
     public synchronized void abandon() {
         stopped = true;
+        replaceNewest(current);
         index.finish();
     }
 }
