@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
@@ -63,6 +64,8 @@ public final class LogPositions {
     private final Object lock = new Object();
     /** The position of the latest tail of each name. Guarded by {@code lock}. */
     private final Map<String, TailPosition> tails = new HashMap<>();
+    /** The number of tails at which the closed ones are removed. */
+    private int tailsMax = NAMES_MAX;
     /** After a failed write, a power failure may leave either the old file or the new one. */
     private boolean isUncertain;
 
@@ -122,7 +125,7 @@ public final class LogPositions {
         requireName(name);
         LogContext.requireOffset(offset);
         synchronized (lock) {
-            final Map<String, Long> positions = read();
+            final Map<String, Long> positions = new TreeMap<>(read());
             requireNotTruncated(name, offset);
             flusher.writeHeldBelow(offset);
             final long end = segments.view().endOffset();
@@ -167,7 +170,7 @@ public final class LogPositions {
     /** Returns a snapshot of all positions, sorted by name. */
     public Map<String, Long> all() {
         synchronized (lock) {
-            return Collections.unmodifiableMap(read());
+            return read();
         }
     }
 
@@ -184,8 +187,9 @@ public final class LogPositions {
             final long offset = Math.min(committed.orElse(segments.startOffset()), view.endOffset());
             final TailPosition position = new TailPosition(
                     offset, view.generation(), committed.isEmpty() ? TailPosition.NOT_BEGUN : safeBelow(name, offset));
-            if (tails.size() >= NAMES_MAX) {
+            if (tails.size() >= tailsMax) {
                 tails.values().removeIf(TailPosition::isClosed);
+                tailsMax = Math.max(NAMES_MAX, 2 * tails.size());
             }
             tails.put(name, position);
             return new LogTail(log, position);
@@ -204,9 +208,10 @@ public final class LogPositions {
     public boolean delete(String name) {
         requireName(name);
         synchronized (lock) {
-            final Map<String, Long> positions = read();
-            final boolean existed = positions.remove(name) != null;
+            final boolean existed = read().containsKey(name);
             if (existed || isUncertain) {
+                final Map<String, Long> positions = new TreeMap<>(read());
+                positions.remove(name);
                 write(positions);
             }
             try {
@@ -299,7 +304,7 @@ public final class LogPositions {
         Headroom.requireStack();
         status.requireOpen();
         try {
-            return file.read(flushPoint.bounds().get(Bound.POSITIONS_SUM));
+            return file.current(flushPoint.bounds().get(Bound.POSITIONS_SUM));
         } catch (final IOException e) {
             throw LogDirectories.failed("positions cannot be read", directory, e);
         }

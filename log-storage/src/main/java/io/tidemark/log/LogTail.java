@@ -72,6 +72,8 @@ public final class LogTail extends TailLoop implements AutoCloseable {
     private boolean isAtEnd;
 
     private boolean isInPlace;
+    /** Only the close of a waiting tail needs a signal, which wakes all waiting tails of the log. */
+    private volatile boolean isWaiting;
 
     LogTail(OpenLog log, TailPosition position) {
         super(position);
@@ -160,8 +162,7 @@ public final class LogTail extends TailLoop implements AutoCloseable {
         final long timeoutNs = TimeUnit.NANOSECONDS.convert(timeout);
         final long startNs = context.storeClock().nanoClock().nanoTime();
         long leftNs = timeoutNs;
-        while (leftNs > 0
-                && status.signal().await(this::hasChanged, context.storeClock().nanoClock(), leftNs)) {
+        while (leftNs > 0 && awaitChange(leftNs)) {
             final boolean hadFailed = status.isFailed();
             if (find() >= 0) {
                 return true;
@@ -172,6 +173,15 @@ public final class LogTail extends TailLoop implements AutoCloseable {
             leftNs = timeoutNs - (context.storeClock().nanoClock().nanoTime() - startNs);
         }
         return false;
+    }
+
+    private boolean awaitChange(long timeoutNs) throws InterruptedException {
+        isWaiting = true;
+        try {
+            return status.signal().await(this::hasChanged, context.storeClock().nanoClock(), timeoutNs);
+        } finally {
+            isWaiting = false;
+        }
     }
 
     /** Whether the log has changed or closed since the last read. */
@@ -386,7 +396,9 @@ public final class LogTail extends TailLoop implements AutoCloseable {
                 window.abandon();
             }
         }
-        status.signal().published();
+        if (isWaiting) {
+            status.signal().published();
+        }
         status.signal().closed();
     }
 }

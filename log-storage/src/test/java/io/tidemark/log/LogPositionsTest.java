@@ -5,8 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.io.CountingFileSystem;
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +64,55 @@ class LogPositionsTest {
             assertEquals(OptionalLong.of(2), positions.committed("mailer"));
         }
         assertThrows(IllegalStateException.class, () -> positions.commit("mailer", 0));
+    }
+
+    @Test
+    void shouldOpenAndCloseTheTailsOfManyReadersWithoutFileCalls() throws IOException {
+        final int readers = 3000;
+        final Map<String, Long> stored = new TreeMap<>();
+        for (int i = 0; i < readers; i++) {
+            stored.put("reader-" + i, 1L + i % 5);
+        }
+        try (Log log = Log.open(root)) {
+            append(log, 10);
+        }
+        final CountingFileSystem disk = new CountingFileSystem();
+        new PositionsFile(disk.fileSystem(), root).write(stored);
+        new PositionsFile(disk.fileSystem(), root.resolve("log-0"), LogFile.READERS.text()).write(stored);
+        try (Log log = StandaloneLogs.open(store(disk.fileSystem(), root), SMALL, false)) {
+            log.positions().commit("another", 10);
+            final Map<String, Long> before = disk.calls();
+            stored.forEach((name, offset) -> {
+                try (LogTail tail = log.positions().tail(name)) {
+                    assertEquals(offset, tail.position());
+                }
+                assertEquals(OptionalLong.of(offset), log.positions().committed(name));
+                assertFalse(log.positions().delete(name + "-unknown"));
+            });
+            assertEquals(before, disk.calls());
+        }
+    }
+
+    @Test
+    void shouldNotShowAPositionThatCouldNotBeWritten() {
+        final FaultyFileSystem disk = new FaultyFileSystem(new MemoryFileSystem(4096));
+        try (Log log = StandaloneLogs.open(store(disk, root), SMALL, false)) {
+            append(log, 10);
+            log.positions().commit("a", 2);
+            final Map<String, Long> snapshot = log.positions().all();
+            disk.failAll(
+                    FaultyFileSystem.Call.WRITE,
+                    path -> path.endsWith("tidemark.positions.tmp"),
+                    new IOException("Input/output error"));
+            assertThrows(StorageException.class, () -> log.positions().commit("a", 8));
+            assertThrows(StorageException.class, () -> log.positions().delete("a"));
+            assertEquals(Map.of("a", 2L), log.positions().all());
+
+            disk.heal();
+            log.positions().commit("a", 8);
+            assertEquals(Map.of("a", 8L), log.positions().all());
+            assertEquals(Map.of("a", 2L), snapshot);
+        }
     }
 
     @Test
@@ -108,7 +162,7 @@ class LogPositionsTest {
         }
     }
 
-    private static LogStore store(FaultyFileSystem disk, Path data) {
+    private static LogStore store(FileSystem disk, Path data) {
         return LogStore.open(data, LogStoreConfig.defaults(), disk, () -> 0, () -> 0);
     }
 }

@@ -9,13 +9,18 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** The sealed file of named reader positions: {@code version=1}, then {@code position.<name>=<offset>} lines. */
+/**
+ * The sealed file of named reader positions: {@code version=1}, then {@code position.<name>=<offset>} lines. Only
+ * {@link #read} is thread-safe.
+ */
 public final class PositionsFile {
     private static final String VERSION = "version=1\n";
     private static final String STANDALONE_DIRECTORY = "log-0";
@@ -25,6 +30,8 @@ public final class PositionsFile {
 
     private final FileSystem fileSystem;
     private final Path path;
+    /** What {@link #current} has read or {@link #write} has stored. Null if the file may hold something else. */
+    private @Nullable Map<String, Long> known;
 
     /** {@code directory} is that of a named log, or the data directory for the log {@code log-0}. */
     public PositionsFile(FileSystem fileSystem, Path directory) {
@@ -66,6 +73,19 @@ public final class PositionsFile {
         return positions;
     }
 
+    /** Like {@link #read(long)} for the file's only writer, which reads it once. The map never changes. */
+    public Map<String, Long> current(long sumMin) throws IOException {
+        if (known == null) {
+            known = snapshotOf(read(sumMin));
+        }
+        return known;
+    }
+
+    /** A {@code TreeMap} copies a sorted map without comparing its names. */
+    private static Map<String, Long> snapshotOf(Map<String, Long> positions) {
+        return Collections.unmodifiableSortedMap(new TreeMap<>(positions));
+    }
+
     /** Returns a number that rises with every position that advances or is added. */
     public static long sumOf(Map<String, Long> positions) {
         long sum = 0;
@@ -99,15 +119,19 @@ public final class PositionsFile {
 
     /** Replaces the file, and keeps the old one under another name. A crash in between leaves no positions. */
     public void replace(Map<String, Long> positions, Path original) throws IOException {
-        SmallFile.prepare(fileSystem, path, SmallFile.sealed(encode(positions)));
+        known = null;
+        SmallFile.prepare(fileSystem, path, encode(positions));
         fileSystem.rename(path, original);
         SmallFile.commit(fileSystem, path);
         mirror(positions);
     }
 
     public void write(Map<String, Long> positions) throws IOException {
-        SmallFile.replaceSealed(fileSystem, path, encode(positions));
-        mirror(positions);
+        final String text = encode(positions);
+        known = null;
+        SmallFile.replace(fileSystem, path, text);
+        mirror(text, positions.isEmpty());
+        known = snapshotOf(positions);
     }
 
     /**
@@ -115,14 +139,17 @@ public final class PositionsFile {
      * with the log's own directory. It needs no fsync, because every open writes it again if it differs.
      */
     public void mirror(Map<String, Long> positions) throws IOException {
+        mirror(encode(positions), positions.isEmpty());
+    }
+
+    private void mirror(String text, boolean isEmpty) throws IOException {
         final Path logDirectory = path.resolveSibling(STANDALONE_DIRECTORY);
         if (!LogFile.POSITIONS.matches(String.valueOf(path.getFileName())) || !fileSystem.isDirectory(logDirectory)) {
             return;
         }
         final Path mirror = LogFile.LOG_POSITIONS.in(logDirectory);
-        final String text = SmallFile.sealed(encode(positions));
         final String before = SmallFile.read(fileSystem, mirror);
-        if (before == null ? positions.isEmpty() : before.equals(text)) {
+        if (before == null ? isEmpty : before.equals(text)) {
             return;
         }
         final Path temporary = SmallFile.temporaryOf(mirror);
@@ -141,6 +168,7 @@ public final class PositionsFile {
 
     /** Durably removes the file, if it exists. */
     public void delete() throws IOException {
+        known = null;
         if (fileSystem.exists(path) && fileSystem.delete(path)) {
             fileSystem.syncDirectory(SmallFile.parentOf(path));
         }
@@ -148,8 +176,9 @@ public final class PositionsFile {
 
     private static String encode(Map<String, Long> positions) {
         final StringBuilder text = new StringBuilder(VERSION);
-        positions.forEach((name, offset) -> text.append("position." + name + "=" + offset + "\n"));
-        return text.toString();
+        positions.forEach((name, offset) ->
+                text.append("position.").append(name).append('=').append(offset).append('\n'));
+        return SmallFile.sealed(text.toString());
     }
 
     /** Removes what an interrupted write left. */

@@ -48,9 +48,15 @@ public final class ReaderStarts {
             return;
         }
         final long safeBelow = choose(name, offset, previous, tail);
-        final Map<String, Long> all = read();
-        final boolean isNeeded = offset > 0 && safeBelow > offset;
-        if (isNeeded ? !Long.valueOf(safeBelow).equals(all.put(name, safeBelow)) : all.remove(name) != null) {
+        store(name, offset > 0 && safeBelow > offset ? safeBelow : 0);
+    }
+
+    /** Writes the file only if the value changes. */
+    private void store(String name, long safeBelow) throws IOException {
+        if (read().getOrDefault(name, 0L) != safeBelow) {
+            final Map<String, Long> all = new TreeMap<>(read());
+            all.put(name, safeBelow);
+            all.remove(name, 0L);
             file.write(all);
         }
     }
@@ -75,10 +81,7 @@ public final class ReaderStarts {
 
     /** Call after a position was deleted. */
     public void onDelete(String name) throws IOException {
-        final Map<String, Long> all = read();
-        if (all.remove(name) != null) {
-            file.write(all);
-        }
+        store(name, 0);
     }
 
     /** Call before the offsets from the log end on are used again. */
@@ -93,10 +96,10 @@ public final class ReaderStarts {
 
     private Map<String, Long> read() throws IOException {
         try {
-            return file.read();
+            return file.current(0);
         } catch (final CorruptLogException e) {
             // At worst, a reader is told of a tombstone that it did not need.
-            return new TreeMap<>();
+            return Map.of();
         }
     }
 }
