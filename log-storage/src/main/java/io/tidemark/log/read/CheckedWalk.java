@@ -115,18 +115,12 @@ public final class CheckedWalk {
                 : -1;
     }
 
-    /** Like {@link #sizeIfInOrder}, but throws. */
-    int sizeOf(Segment segment, DirectBuffer buffer, int at, int size, long expected) {
+    /** Like {@link #sizeIfInOrder}, but throws, and verifies the checksum for a search that relies on other fields. */
+    int verifiedSizeOf(Segment segment, DirectBuffer buffer, int at, int size, long expected) {
         final int bytes = sizeIfInOrder(segment, buffer, at, size, expected);
         if (bytes < 0) {
             throw error(segment, buffer, BatchOrder.NO_POSITION, at, size, expected);
         }
-        return bytes;
-    }
-
-    /** Like {@link #sizeOf}, and also verifies the checksum, for a search that relies on other fields. */
-    int verifiedSizeOf(Segment segment, DirectBuffer buffer, int at, int size, long expected) {
-        final int bytes = sizeOf(segment, buffer, at, size, expected);
         if (!isIntact(segment, buffer, at, size)) {
             throw segment.checksumMismatch(at);
         }

@@ -21,8 +21,10 @@ import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import org.agrona.DirectBuffer;
 
 /**
@@ -283,7 +285,7 @@ public final class LogReader {
             }
             StorageException problem = null;
             try {
-                found = new TimestampSearch(walk, view, timestamp).run();
+                found = new TimestampSearch(walk, view, Long.MAX_VALUE).first(timestamp);
                 requireNoneMissingBefore(view, found);
             } catch (final StorageException e) {
                 problem = e;
@@ -337,27 +339,20 @@ public final class LogReader {
 
     /** See {@code Log.offsetOfMaxTimestamp}. */
     public long offsetOfMaxTimestamp(long endOffset) {
-        final LogView[] searched = {segments.view()};
-        final long[] timestamp = {BatchDescriptor.NO_TIMESTAMP};
-        final long offset = inStableView(view -> {
-            final MaxTimestampSearch search = new MaxTimestampSearch(walk, view, endOffset);
-            final long found = search.run();
-            searched[0] = view;
-            timestamp[0] = search.timestamp();
-            return found;
-        });
-        return archive.offsetOfMaxTimestamp(searched[0], endOffset, new RemoteReader.Found(offset, timestamp[0]));
+        final Map.Entry<LogView, RemoteReader.Found> local =
+                inStableView(view -> Map.entry(view, new TimestampSearch(walk, view, endOffset).largest()));
+        return archive.offsetOfMaxTimestamp(local.getKey(), endOffset, local.getValue());
     }
 
     /** Repeats a search until the segments have not changed during it. */
-    private long inStableView(ToLongFunction<LogView> search) {
+    private <T> T inStableView(Function<LogView, T> search) {
         while (true) {
             status.requireOpen();
             final LogView view = segments.view();
-            long result = BatchDescriptor.NO_OFFSET;
+            T result = null;
             StorageException problem = null;
             try {
-                result = search.applyAsLong(view);
+                result = search.apply(view);
             } catch (final StorageException e) {
                 problem = e;
             } catch (final InternalError e) {
@@ -369,7 +364,7 @@ public final class LogReader {
                 if (problem != null) {
                     throw problem;
                 }
-                return result;
+                return Objects.requireNonNull(result);
             }
         }
     }

@@ -83,7 +83,7 @@ final class SegmentReader {
             }
             // The writer stores the base offset last, so a batch with a valid checksum may still have offset 0.
             final boolean isCorrupt = scanner.isOutOfOrder() && scanner.batch().baseOffset() != 0;
-            final String defect = defect(scanner.batch(), file, path, limit);
+            final String defect = defect(scanner, file, path, limit);
             return new Result(Buffers.empty(), scanner.nextOffset(), defect, isCorrupt);
         }
     }
@@ -149,19 +149,19 @@ final class SegmentReader {
         }
     }
 
-    private static @Nullable String defect(BatchScanner scanner, FileHandle file, Path path, int limit)
+    private static @Nullable String defect(OrderedScanner scanner, FileHandle file, Path path, int limit)
             throws IOException {
-        if (scanner.position() >= limit) {
+        if (scanner.isAtLimit()) {
             return null;
         }
-        final UnsupportedBatch unsupported = scanner.defect() == BatchDefect.BAD_MAGIC
-                ? UnsupportedBatch.at(file, path, scanner.position(), limit)
+        final long position = scanner.batch().position();
+        final UnsupportedBatch unsupported = scanner.batch().defect() == BatchDefect.BAD_MAGIC
+                ? UnsupportedBatch.at(file, path, position, limit)
                 : null;
         if (unsupported != null && unsupported.isChecksummed()) {
             throw unsupported.toException();
         }
-        return "file=" + path + ", position=" + scanner.position() + ", problem="
-                + (scanner.defect() == BatchDefect.NONE ? "field=baseOffset is out of order" : scanner.problem());
+        return "file=" + path + ", position=" + position + ", problem=" + scanner.problem();
     }
 
     /** Allocates only for batches whose checksum matched, so a corrupt length cannot exhaust the heap. */

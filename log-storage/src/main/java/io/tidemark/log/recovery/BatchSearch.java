@@ -10,8 +10,8 @@ import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.format.Varint;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.segment.FileWindow;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
@@ -64,21 +64,19 @@ public final class BatchSearch {
         }
     }
 
-    private final FileHandle file;
+    private final FileWindow window;
     private final long limit;
-    private final ByteBuffer window = ByteBuffer.allocate(64 * 1024);
-    private final MutableDirectBuffer bytes = Buffers.wrap(window);
+    private final DirectBuffer bytes;
     private final MutableDirectBuffer header = Buffers.wrap(new byte[HEADER]);
     private final CRC32C crc = new CRC32C();
-    private long windowStart;
-    private int windowLength;
     /** Bytes checksummed for candidates that did not match. */
     private long wastedBytes;
 
     /** Searches the first {@code limit} bytes of the file. */
     public BatchSearch(FileHandle file, long limit) {
-        this.file = file;
         this.limit = limit;
+        window = FileWindow.of(file, limit);
+        bytes = window.loaded();
     }
 
     /** Returns the intact batch with a right length that starts at a position, if there is one. */
@@ -166,7 +164,7 @@ public final class BatchSearch {
         long at = position + HEADER;
         for (int left = BatchDescriptor.recordCount(header, 0); left > 0 && at < limit; left--) {
             final int available = (int) Math.min(Varint.INT_BYTES_MAX + 1, limit - at);
-            final int index = load(at, available) ? indexOf(at) : -1;
+            final int index = window.load(at, available);
             final int width =
                     index < 0 ? -1 : Varint.lengthAt(bytes, index, index + available - 1, Varint.INT_BYTES_MAX);
             final int length = width < 0 ? -1 : Varint.getInt(bytes, index, width);
@@ -179,8 +177,11 @@ public final class BatchSearch {
     }
 
     private @Nullable Frame first(long from, long dataEnd, long fromOffset, long toOffset) throws IOException {
-        for (long at = from; at < dataEnd && load(at, HEADER); at++) {
-            final int index = indexOf(at);
+        for (long at = from; at < dataEnd; at++) {
+            final int index = window.load(at, HEADER);
+            if (index < 0) {
+                break;
+            }
             if (bytes.getByte(index + BatchDescriptor.MAGIC) == BatchDescriptor.MAGIC_VALUE
                     && BatchDescriptor.baseOffset(bytes, index) >= fromOffset
                     && BatchDescriptor.lastOffset(bytes, index) < toOffset) {
@@ -201,19 +202,7 @@ public final class BatchSearch {
      * @param isExhaustive whether to look behind a long run of zeros
      */
     public long dataEnd(long from, boolean isExhaustive) throws IOException {
-        long end = from;
-        for (long at = from; (isExhaustive || at - end < ZEROS_MAX) && load(at, 1); at = windowStart + windowLength) {
-            final int first = indexOf(at);
-            int i = windowLength;
-            while (i - Long.BYTES >= first && bytes.getLong(i - Long.BYTES) == 0) {
-                i -= Long.BYTES;
-            }
-            while (i > first && bytes.getByte(i - 1) == 0) {
-                i--;
-            }
-            end = i > first ? windowStart + i : end;
-        }
-        return end;
+        return window.dataEnd(from, isExhaustive ? Long.MAX_VALUE : ZEROS_MAX, Long.MAX_VALUE);
     }
 
     /** Checks the batch whose header was read last, as if it had this size. */
@@ -228,14 +217,8 @@ public final class BatchSearch {
         if (BatchValidator.checkHeader(header, 0, (int) size, Integer.MAX_VALUE) != BatchDefect.NONE) {
             return null;
         }
-        crc.reset();
-        final long end = position + size;
-        for (long at = position + BatchDescriptor.ATTRIBUTES; at < end && load(at, 1); ) {
-            final int length = (int) Math.min(end - at, windowLength - indexOf(at));
-            crc.update(window.array(), indexOf(at), length);
-            at += length;
-        }
-        if ((int) crc.getValue() != header.getInt(BatchDescriptor.CRC, BIG_ENDIAN)) {
+        final int stored = header.getInt(BatchDescriptor.CRC, BIG_ENDIAN);
+        if (!window.matches(crc, position + BatchDescriptor.ATTRIBUTES, position + size, stored)) {
             wastedBytes += size;
             return null;
         }
@@ -257,39 +240,22 @@ public final class BatchSearch {
         if ((attributes & BatchDescriptor.TRANSACTIONAL_MASK) == 0) {
             return null;
         }
-        final boolean isMarker = (attributes & BatchDescriptor.CONTROL_MASK) != 0
-                && size <= TransactionMarker.BATCH_BYTES_MAX
-                && load(position, size);
-        final MutableDirectBuffer head = Buffers.wrap(new byte[isMarker ? size : HEADER]);
-        if (isMarker) {
-            head.putBytes(0, bytes, indexOf(position), size);
+        final boolean isMarker =
+                (attributes & BatchDescriptor.CONTROL_MASK) != 0 && size <= TransactionMarker.BATCH_BYTES_MAX;
+        final int index = isMarker ? window.load(position, size) : -1;
+        final MutableDirectBuffer head = Buffers.wrap(new byte[index < 0 ? HEADER : size]);
+        if (index >= 0) {
+            head.putBytes(0, bytes, index, size);
         }
         head.putBytes(0, header, 0, HEADER);
         return head;
     }
 
     private boolean readHeader(long position) throws IOException {
-        if (!load(position, HEADER)) {
-            return false;
+        final int index = window.load(position, HEADER);
+        if (index >= 0) {
+            header.putBytes(0, bytes, index, HEADER);
         }
-        header.putBytes(0, bytes, indexOf(position), HEADER);
-        return true;
-    }
-
-    private int indexOf(long position) {
-        return (int) (position - windowStart);
-    }
-
-    /** Returns false if the file ends before these bytes do. */
-    private boolean load(long position, int length) throws IOException {
-        if (position < 0 || position + length > limit) {
-            return false;
-        }
-        if (position < windowStart || position + length > windowStart + windowLength) {
-            windowStart = position;
-            windowLength =
-                    file.read(window.clear().limit((int) Math.min(window.capacity(), limit - position)), position);
-        }
-        return position + length <= windowStart + windowLength;
+        return index >= 0;
     }
 }

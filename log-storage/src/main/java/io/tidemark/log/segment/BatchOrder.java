@@ -3,6 +3,8 @@ package io.tidemark.log.segment;
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import io.tidemark.log.format.BatchDescriptor;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
 
@@ -43,16 +45,14 @@ public final class BatchOrder {
     public static boolean fitsAfterGap(DirectBuffer buffer, int at, int limit, long expected, long endOffset) {
         final long base = BatchDescriptor.baseOffset(buffer, at);
         final long last = BatchDescriptor.lastOffset(buffer, at);
-        if (base < expected || last < base || last >= endOffset) {
-            return false;
-        }
         final int next = at + (int) BatchDescriptor.sizeInBytes(buffer, at);
-        if (limit - next < BatchDescriptor.HEADER_LENGTH) {
-            return true;
-        }
-        // A successor that starts even below the gap is itself wrong, or not written yet.
-        final long nextBase = BatchDescriptor.baseOffset(buffer, next);
-        return nextBase > last || nextBase <= expected;
+        final long nextBase = limit - next < BatchDescriptor.HEADER_LENGTH ? 0 : baseOf(buffer, next);
+        return last < endOffset && isBetween(base, last, expected, nextBase);
+    }
+
+    /** A successor that starts even below the gap is itself wrong, or not written yet. So 0 stands for none. */
+    static boolean isBetween(long base, long last, long expected, long nextBase) {
+        return base >= expected && last >= base && (nextBase > last || nextBase <= expected);
     }
 
     /** Whether a whole batch at this position matches its checksum. */
@@ -62,21 +62,23 @@ public final class BatchOrder {
     }
 
     private static boolean matchesChecksum(DirectBuffer buffer, int at, int size) {
+        final int stored = buffer.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN);
+        final CRC32C crc = new CRC32C();
+        if (buffer instanceof FileWindow file) {
+            try {
+                return file.matches(crc, (long) at + BatchDescriptor.ATTRIBUTES, (long) at + size, stored);
+            } catch (final IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
         // Copied first, because checksumming an inaccessible mapped page crashes the JVM.
         final byte[] chunk = new byte[Math.min(size, CHUNK_BYTES)];
-        final CRC32C crc = new CRC32C();
-        int done = BatchDescriptor.ATTRIBUTES;
-        while (done < size) {
-            final int count = Math.min(chunk.length, size - done);
-            if (buffer instanceof FileWindow file) {
-                file.read(at + done, chunk, count);
-            } else {
-                buffer.getBytes(at + done, chunk, 0, count);
-            }
+        for (long done = BatchDescriptor.ATTRIBUTES; done < size; done += chunk.length) {
+            final int count = (int) Math.min(chunk.length, size - done);
+            buffer.getBytes(at + (int) done, chunk, 0, count);
             crc.update(chunk, 0, count);
-            done += count;
         }
-        return (int) crc.getValue() == buffer.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN);
+        return (int) crc.getValue() == stored;
     }
 
     /**

@@ -13,36 +13,22 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.agrona.MutableDirectBuffer;
 
-/**
- * Scans a file's batches through a fixed-size window. It reads through the channel, because checksumming an
- * inaccessible mapped page crashes the JVM. Not thread-safe.
- */
+/** Steps over the batches of a file, and checks each by itself. Not thread-safe. */
 public final class BatchScanner {
-    private static final int WINDOW = 64 * 1024;
-
-    private final FileHandle file;
+    private final FileWindow window;
     private final long limit;
     private final boolean checksums;
-    private final ByteBuffer window;
-    private final MutableDirectBuffer windowBuffer;
-    /** The header of a batch that extends beyond the window. */
-    private final MutableDirectBuffer savedHeader = Buffers.wrap(new byte[BatchDescriptor.HEADER_LENGTH]);
+    /** A copy, because the window may move on. */
+    private final MutableDirectBuffer header = Buffers.wrap(new byte[BatchDescriptor.HEADER_LENGTH]);
 
     private final CRC32C crc = new CRC32C();
-    /** Holds the current header at {@code headerAt}. */
-    private MutableDirectBuffer header;
-
-    private int headerAt;
-    private long windowStart;
-    private int windowLength;
+    private boolean loadsBatches;
     private long position;
-    private long size;
+    private int size;
     private BatchDefect defect = BatchDefect.NONE;
 
-    /** Creates an instance. */
     public BatchScanner(FileHandle file, long from, long limit, boolean checksums) {
-        this(file, from, limit, checksums, ByteBuffer.allocate((int)
-                Math.max(BatchDescriptor.HEADER_LENGTH, Math.min(WINDOW, limit))));
+        this(FileWindow.of(file, limit), from, limit, checksums);
     }
 
     /**
@@ -51,13 +37,21 @@ public final class BatchScanner {
      * @param window holds a header at least, and belongs to the scanner as long as it is used
      */
     public BatchScanner(FileHandle file, long from, long limit, boolean checksums, ByteBuffer window) {
-        this.file = file;
+        this(FileWindow.of(file, limit, window), from, limit, checksums);
+    }
+
+    BatchScanner(FileWindow window, long from, long limit, boolean checksums) {
+        this.window = window;
         this.position = from;
         this.limit = limit;
         this.checksums = checksums;
-        this.window = window;
-        this.windowBuffer = Buffers.wrap(window);
-        this.header = windowBuffer;
+    }
+
+    /** Returns a scanner that leaves each batch whole in the window, and verifies it there. */
+    public static BatchScanner loading(FileWindow window) {
+        final BatchScanner scanner = new BatchScanner(window, 0, window.capacity(), true);
+        scanner.loadsBatches = true;
+        return scanner;
     }
 
     /**
@@ -66,71 +60,53 @@ public final class BatchScanner {
      * @return false at the limit, and when the bytes there are not a valid batch; {@link #defect()} tells which
      */
     public boolean next() throws IOException {
-        position += size;
+        moveTo(position + size);
+        if (position >= limit) {
+            return false;
+        }
+        defect = check();
+        size = defect == BatchDefect.NONE ? (int) BatchDescriptor.sizeInBytes(header, 0) : 0;
+        return size > 0;
+    }
+
+    /** Lets {@link #next()} continue at a position. */
+    void moveTo(long batchPosition) {
+        position = batchPosition;
         size = 0;
         defect = BatchDefect.NONE;
-        final long left = limit - position;
-        if (left <= 0) {
-            return false;
-        }
-        if (!load((int) Math.min(left, BatchDescriptor.HEADER_LENGTH))) {
-            defect = BatchDefect.SHORT_HEADER;
-            return false;
-        }
-        defect = BatchValidator.checkHeader(
-                header, headerAt, (int) Math.min(left, Integer.MAX_VALUE), Integer.MAX_VALUE);
-        if (defect == BatchDefect.NONE) {
-            defect = BatchValidator.checkPlace(header, headerAt);
-        }
-        if (defect != BatchDefect.NONE) {
-            return false;
-        }
-        final long batchSize = BatchDescriptor.sizeInBytes(header, headerAt);
-        if (checksums && !matches(batchSize)) {
-            defect = BatchDefect.BAD_CRC;
-            return false;
-        }
-        size = batchSize;
-        return true;
     }
 
-    private boolean matches(long batchSize) throws IOException {
-        final int stored = header.getInt(headerAt + BatchDescriptor.CRC, BIG_ENDIAN);
-        crc.reset();
-        long from = position + BatchDescriptor.ATTRIBUTES;
-        final long end = position + batchSize;
-        if (end > windowStart + windowLength) {
-            savedHeader.putBytes(0, windowBuffer, headerAt, BatchDescriptor.HEADER_LENGTH);
-            header = savedHeader;
-            headerAt = 0;
+    private BatchDefect check() throws IOException {
+        final int count = Math.min(available(), BatchDescriptor.HEADER_LENGTH);
+        final int index = window.load(position, count);
+        if (index < 0) {
+            return BatchDefect.SHORT_HEADER;
         }
-        while (from < end) {
-            if (from < windowStart || from >= windowStart + windowLength) {
-                fill(from);
-                if (windowLength == 0) {
-                    return false;
-                }
-            }
-            final int start = (int) (from - windowStart);
-            final int n = (int) Math.min(end - from, windowLength - start);
-            crc.update(window.limit(start + n).position(start));
-            from += n;
+        header.putBytes(0, window.loaded(), index, count);
+        BatchDefect found = BatchValidator.checkHeader(header, 0, available(), Integer.MAX_VALUE);
+        if (found == BatchDefect.NONE) {
+            found = BatchValidator.checkPlace(header, 0);
         }
-        return (int) crc.getValue() == stored;
+        if (found != BatchDefect.NONE || !checksums) {
+            return found;
+        }
+        final int bytes = (int) BatchDescriptor.sizeInBytes(header, 0);
+        // Checked before the window grows, so that a corrupt length cannot exhaust the heap.
+        final boolean isReady =
+                !loadsBatches || ((window.hasRoomFor(bytes) || matches(bytes)) && window.load(position, bytes) >= 0);
+        return isReady && matches(bytes) ? BatchDefect.NONE : BatchDefect.BAD_CRC;
     }
 
-    private boolean load(int bytes) throws IOException {
-        if (position < windowStart || position + bytes > windowStart + windowLength) {
-            fill(position);
-        }
-        header = windowBuffer;
-        headerAt = (int) (position - windowStart);
-        return windowLength - headerAt >= bytes;
+    private boolean matches(int bytes) throws IOException {
+        return window.matches(crc, position + BatchDescriptor.ATTRIBUTES, position + bytes, storedChecksum());
     }
 
-    private void fill(long from) throws IOException {
-        windowStart = from;
-        windowLength = file.read(window.clear().limit((int) Math.min(window.capacity(), limit - from)), from);
+    private int available() {
+        return (int) Math.min(limit - position, Integer.MAX_VALUE);
+    }
+
+    FileWindow window() {
+        return window;
     }
 
     public BatchDefect defect() {
@@ -139,7 +115,7 @@ public final class BatchScanner {
 
     /** Describes why {@link #next()} returned false. Must be called before any other method. */
     public String problem() {
-        return defect.textAt(header, headerAt, (int) Math.min(limit - position, Integer.MAX_VALUE));
+        return window.earlyEndOr(limit, defect.textAt(header, 0, available()));
     }
 
     /** Where the current batch begins; after {@code next()} returned false, where the good batches end. */
@@ -148,11 +124,11 @@ public final class BatchScanner {
     }
 
     public int sizeInBytes() {
-        return (int) size;
+        return size;
     }
 
     public long baseOffset() {
-        return BatchDescriptor.baseOffset(header, headerAt);
+        return BatchDescriptor.baseOffset(header, 0);
     }
 
     /**
@@ -161,52 +137,43 @@ public final class BatchScanner {
      * @return an offset, inclusive
      */
     public long lastOffset() {
-        return BatchDescriptor.lastOffset(header, headerAt);
+        return BatchDescriptor.lastOffset(header, 0);
     }
 
     /** Returns the base offset stored behind the current batch, unchecked, or 0 if the file ends before it. */
     public long nextBaseOffset() throws IOException {
-        final long at = position + size;
-        if (at + Long.BYTES > limit) {
-            return 0;
-        }
-        if (at >= windowStart && at + Long.BYTES <= windowStart + windowLength) {
-            return windowBuffer.getLong((int) (at - windowStart), BIG_ENDIAN);
-        }
-        final ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
-        file.read(bytes, at);
-        return bytes.getLong(0);
+        return position + size + Long.BYTES > limit ? 0 : window.peekLong(position + size);
     }
 
     /** Whether compaction has removed records of the current batch. */
     public boolean isCompacted() {
-        return BatchDescriptor.recordCount(header, headerAt) <= lastOffset() - baseOffset()
-                && !LostBatch.is(header, headerAt);
+        return BatchDescriptor.recordCount(header, 0) <= lastOffset() - baseOffset()
+                && !LostBatch.is(header, 0);
     }
 
     public boolean isTransactional() {
-        return (BatchDescriptor.attributes(header, headerAt) & BatchDescriptor.TRANSACTIONAL_MASK) != 0;
+        return (BatchDescriptor.attributes(header, 0) & BatchDescriptor.TRANSACTIONAL_MASK) != 0;
     }
 
     public long maxTimestamp() {
-        return BatchDescriptor.maxTimestamp(header, headerAt);
+        return BatchDescriptor.maxTimestamp(header, 0);
     }
 
     public int storedChecksum() {
-        return header.getInt(headerAt + BatchDescriptor.CRC, BIG_ENDIAN);
+        return header.getInt(BatchDescriptor.CRC, BIG_ENDIAN);
     }
 
     public int recordCount() {
-        return BatchDescriptor.recordCount(header, headerAt);
+        return BatchDescriptor.recordCount(header, 0);
     }
 
     /** Whether the current batch stands for records that salvage has lost. */
     public boolean isLost() {
-        return LostBatch.is(header, headerAt);
+        return LostBatch.is(header, 0);
     }
 
     public int leaderEpoch() {
-        return BatchDescriptor.leaderEpoch(header, headerAt);
+        return BatchDescriptor.leaderEpoch(header, 0);
     }
 
     /**
@@ -215,23 +182,6 @@ public final class BatchScanner {
      * @return false when any byte is set
      */
     public boolean isZeroFrom(long from) throws IOException {
-        long at = from;
-        while (at < limit) {
-            fill(at);
-            if (windowLength == 0) {
-                return true;
-            }
-            int i = 0;
-            while (i + Long.BYTES <= windowLength && windowBuffer.getLong(i) == 0) {
-                i += Long.BYTES;
-            }
-            for (; i < windowLength; i++) {
-                if (windowBuffer.getByte(i) != 0) {
-                    return false;
-                }
-            }
-            at += windowLength;
-        }
-        return true;
+        return window.dataEnd(from, Long.MAX_VALUE, 0) == from;
     }
 }

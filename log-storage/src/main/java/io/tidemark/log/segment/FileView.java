@@ -18,7 +18,7 @@ public final class FileView extends FileWindow {
     private final SegmentSource source;
 
     FileView(Segment segment, SegmentSource source) {
-        super(source::read, segment.size());
+        super(source::read, segment.size(), SHORT_READ_BYTES, ByteBuffer.allocate(0));
         this.segment = segment;
         this.source = source;
     }
@@ -49,8 +49,8 @@ public final class FileView extends FileWindow {
 
     private MappedFile leaseOutsideHeap(int position, int length) {
         try {
-            final NativeMemory copy =
-                    ScratchFile.map(length, (at, into, count) -> source.read(position + at, into, count));
+            final NativeMemory copy = ScratchFile.map(
+                    length, (at, into, count) -> source.read(ByteBuffer.wrap(into, 0, count), (long) position + at));
             return new MappedFile(copy.bytes(), copy::close);
         } catch (final IOException e) {
             throw new StorageException(
@@ -75,7 +75,9 @@ public final class FileView extends FileWindow {
                             + ", sizeBytes=" + length + "; raise -Xmx",
                     e);
         }
-        read(position, copy, length);
+        if (!copyIfLoaded(position, copy)) {
+            source.read(ByteBuffer.wrap(copy), position);
+        }
         return copy;
     }
 

@@ -18,13 +18,11 @@ public final class OrderedScanner {
         boolean allows(BatchScanner batch, long expected) throws IOException;
     }
 
-    private final FileHandle file;
-    private final FileWindow window;
+    private final BatchScanner scanner;
     private final int limit;
     private final long firstOffset;
     private final long endOffset;
     private final GapRule gaps;
-    private BatchScanner scanner;
     private int previous = BatchOrder.NO_POSITION;
     private long nextOffset;
 
@@ -35,13 +33,16 @@ public final class OrderedScanner {
      * @param endOffset no batch of the segment ends above this offset
      */
     public OrderedScanner(FileHandle file, int from, int limit, long firstOffset, long endOffset, GapRule gaps) {
-        this.file = file;
-        this.limit = limit;
+        this(new BatchScanner(file, from, limit, true), firstOffset, endOffset, gaps);
+    }
+
+    /** Takes a scanner that verifies checksums. */
+    public OrderedScanner(BatchScanner scanner, long firstOffset, long endOffset, GapRule gaps) {
+        this.scanner = scanner;
+        this.limit = scanner.window().capacity();
         this.firstOffset = firstOffset;
         this.endOffset = endOffset;
         this.gaps = gaps;
-        window = FileWindow.of(file, limit);
-        scanner = new BatchScanner(file, from, limit, true);
         nextOffset = firstOffset;
     }
 
@@ -58,12 +59,8 @@ public final class OrderedScanner {
     }
 
     private boolean isLegalAfterGap() throws IOException {
-        try {
-            return BatchOrder.fitsAfterGap(window, (int) scanner.position(), limit, nextOffset, endOffset)
-                    && gaps.allows(scanner, nextOffset);
-        } catch (final UncheckedIOException e) {
-            throw e.getCause();
-        }
+        return BatchOrder.isBetween(scanner.baseOffset(), scanner.lastOffset(), nextOffset, scanner.nextBaseOffset())
+                && gaps.allows(scanner, nextOffset);
     }
 
     /**
@@ -75,6 +72,7 @@ public final class OrderedScanner {
         if (isAtLimit() || nextOffset >= offset) {
             return false;
         }
+        final FileWindow window = scanner.window();
         try {
             final int at = BatchOrder.resume(window, previous, (int) scanner.position(), limit, firstOffset, endOffset);
             if (at == limit) {
@@ -84,7 +82,7 @@ public final class OrderedScanner {
             if (base > offset || base < nextOffset) {
                 return false;
             }
-            scanner = new BatchScanner(file, at, limit, true);
+            scanner.moveTo(at);
             previous = BatchOrder.NO_POSITION;
             nextOffset = base;
             return true;
@@ -105,6 +103,11 @@ public final class OrderedScanner {
 
     public boolean isAtLimit() {
         return scanner.position() >= limit;
+    }
+
+    /** Describes the batch at which {@link #next} has stopped. */
+    public String problem() {
+        return isOutOfOrder() ? "field=baseOffset is out of order, stored=" + scanner.baseOffset() : scanner.problem();
     }
 
     /** Whether {@link #next} has stopped at a batch that is valid except for its offset. */

@@ -1,43 +1,29 @@
 package io.tidemark.log.segment;
 
-import static java.nio.ByteOrder.BIG_ENDIAN;
-
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.format.BatchValidator;
-import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.zip.CRC32C;
-import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies offsets, epochs and checksums of a closed segment, one chunk at a time, keeping no file open in between.
- * Reads through the channel, like {@link BatchScanner}. Corruption is confirmed by a second read before it is reported.
- * Single use, one thread.
+ * Corruption is confirmed by a second read before it is reported. Single use, one thread.
  */
 public final class SegmentScrubber {
     /** Maximum number of bytes that are read at a time: some milliseconds on a slow disk. */
     public static final int PIECE_BYTES = 128 * 1024;
-
-    private static final byte[] NO_BYTES = {};
 
     private final FileSystem fileSystem;
     private final Segment segment;
     private final long endOffset;
     private final Epochs epochs;
     private final int size;
-    private final MutableDirectBuffer buffer = Buffers.wrap(NO_BYTES);
-    /** Borrowed for one step. */
-    private byte[] piece = NO_BYTES;
-
     private final CRC32C crc = new CRC32C();
     /** Where the current batch begins; all before it are valid. */
     private int position;
@@ -110,24 +96,11 @@ public final class SegmentScrubber {
 
     /** Checks the next chunk and returns confirmed corruption, or null. An IOException does not imply corruption. */
     public @Nullable CorruptLogException next(byte[] borrowed) throws IOException {
-        piece = borrowed;
-        buffer.wrap(borrowed);
-        try {
-            return checkPiece();
-        } finally {
-            piece = NO_BYTES;
-            buffer.wrap(NO_BYTES);
-        }
-    }
-
-    private @Nullable CorruptLogException checkPiece() throws IOException {
         String problem;
         IOException cause = null;
         try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
-            final int bytes = nextBytes();
             try {
-                final int n = file.read(ByteBuffer.wrap(piece, 0, bytes), checkedTo);
-                problem = n < bytes ? "the file ends at " + (checkedTo + n) + " instead of " + size : check(n);
+                problem = check(FileWindow.of(file, checkedTo + nextBytes(), ByteBuffer.wrap(borrowed)));
             } catch (final IOException e) {
                 problem = "the disk cannot read it";
                 cause = e;
@@ -159,23 +132,26 @@ public final class SegmentScrubber {
     }
 
     /** Checks a chunk up to its last complete header, and returns the problem or null. */
-    private @Nullable String check(int bytes) {
-        final int start = checkedTo;
-        final int end = start + bytes;
+    private @Nullable String check(FileWindow chunk) throws IOException {
+        final int end = chunk.capacity();
+        if (chunk.load(checkedTo, end - checkedTo) < 0) {
+            return chunk.earlyEndOr(size, "");
+        }
+        final BatchScanner headers = new BatchScanner(chunk, position, size, false);
         while (checkedTo < end) {
             if (checkedTo == position) {
                 if (end - position < BatchDescriptor.HEADER_LENGTH && end < size) {
                     // The next piece begins with this header.
                     return null;
                 }
-                final String problem = checkHeader(position - start);
+                headers.moveTo(position);
+                final String problem = headers.next() ? begin(headers) : "invalid batch header, " + headers.problem();
                 if (problem != null) {
                     return problem;
                 }
-                checkedTo = position + BatchDescriptor.ATTRIBUTES;
             }
             final int to = Math.min(end, batchEnd);
-            crc.update(piece, checkedTo - start, to - checkedTo);
+            chunk.update(crc, checkedTo, to);
             checkedTo = to;
             if (to == batchEnd) {
                 if ((int) crc.getValue() != storedCrc) {
@@ -192,17 +168,11 @@ public final class SegmentScrubber {
         return null;
     }
 
-    private @Nullable String checkHeader(int at) {
-        BatchDefect defect = BatchValidator.checkHeader(buffer, at, size - position, Integer.MAX_VALUE);
-        if (defect == BatchDefect.NONE) {
-            defect = BatchValidator.checkPlace(buffer, at);
-        }
-        if (defect != BatchDefect.NONE) {
-            return defect.text() + ", field=" + fieldOf(defect);
-        }
-        final long baseOffset = BatchDescriptor.baseOffset(buffer, at);
-        batchLastOffset = BatchDescriptor.lastOffset(buffer, at);
-        batchEpoch = BatchDescriptor.leaderEpoch(buffer, at);
+    /** Checks a valid header against the batches before it, and returns the problem or null. */
+    private @Nullable String begin(BatchScanner batch) {
+        final long baseOffset = batch.baseOffset();
+        batchLastOffset = batch.lastOffset();
+        batchEpoch = batch.leaderEpoch();
         if (baseOffset < nextOffset || batchLastOffset >= endOffset) {
             return "offsets overlap, field=baseOffset, stored=" + baseOffset + ", lastOffset=" + batchLastOffset
                     + ", nextSegment=" + endOffset;
@@ -210,24 +180,13 @@ public final class SegmentScrubber {
         if (batchEpoch < epoch) {
             return "leader epoch decreases, field=partitionLeaderEpoch, stored=" + batchEpoch + ", before=" + epoch;
         }
-        if (!epochs.allows(batchEpoch, baseOffset, batchLastOffset) && !LostBatch.is(buffer, at)) {
+        if (!epochs.allows(batchEpoch, baseOffset, batchLastOffset) && !batch.isLost()) {
             return "the log's epochs contradict the batch, field=partitionLeaderEpoch, stored=" + batchEpoch;
         }
-        batchEnd = position + (int) BatchDescriptor.sizeInBytes(buffer, at);
-        storedCrc = buffer.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN);
+        batchEnd = position + batch.sizeInBytes();
+        storedCrc = batch.storedChecksum();
+        checkedTo = position + BatchDescriptor.ATTRIBUTES;
         crc.reset();
         return null;
-    }
-
-    private static String fieldOf(BatchDefect defect) {
-        return switch (defect) {
-            case BAD_MAGIC -> "magic";
-            case BAD_ATTRIBUTES -> "attributes";
-            case BAD_COUNT -> "recordCount";
-            case BAD_PRODUCER -> "producerId";
-            case BAD_OFFSET -> "baseOffset";
-            case BAD_EPOCH -> "partitionLeaderEpoch";
-            default -> "batchLength";
-        };
     }
 }

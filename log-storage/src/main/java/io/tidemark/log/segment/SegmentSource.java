@@ -41,14 +41,15 @@ final class SegmentSource {
         this.fileSystem = fileSystem;
     }
 
-    /** Fills the start of an array with bytes that are below the segment's size. */
-    void read(int position, byte[] into, int length) {
+    /** Fills the rest of a buffer with bytes that are below the segment's size, and returns their number. */
+    int read(ByteBuffer into, long position) {
+        final int length = into.remaining();
         int done = 0;
         while (done < length) {
             final int bytes = Math.min(READ_BYTES_MAX, length - done);
             final FileHandle file = open();
             try {
-                if (file.read(ByteBuffer.wrap(into, done, bytes), (long) position + done) < bytes) {
+                if (file.read(into.slice(into.position() + done, bytes), position + done) < bytes) {
                     throw tooShort(file.size());
                 }
                 done += bytes;
@@ -58,6 +59,7 @@ final class SegmentSource {
                 }
             }
         }
+        return length;
     }
 
     private synchronized boolean isCurrent(FileHandle file) {

@@ -11,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
-import java.util.zip.Checksum;
 import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +28,6 @@ public record UnsupportedBatch(Path path, long position, String problem, boolean
     /** The size of a format 0 message without key and value. */
     private static final int SIZE_MIN = 26;
 
-    private static final int CHUNK_BYTES = 8192;
-
     /**
      * Examines the bytes at a position of a segment file.
      *
@@ -46,9 +43,10 @@ public record UnsupportedBatch(Path path, long position, String problem, boolean
             return null;
         }
         final long end = position + size;
+        final FileWindow window = FileWindow.of(file, end);
         final byte magic = header.getByte(BatchDescriptor.MAGIC);
         if ((magic == 0 || magic == 1)
-                && matches(file, position + BatchDescriptor.MAGIC, end, new CRC32(), bytes.getInt(LEGACY_CRC))) {
+                && window.matches(new CRC32(), position + BatchDescriptor.MAGIC, end, bytes.getInt(LEGACY_CRC))) {
             return new UnsupportedBatch(path, position, BatchDefect.BAD_MAGIC.textAt(header, 0, (int) size), true);
         }
         BatchDefect defect = magic == BatchDescriptor.MAGIC_VALUE
@@ -60,18 +58,9 @@ public record UnsupportedBatch(Path path, long position, String problem, boolean
         }
         final int stored = bytes.getInt(BatchDescriptor.CRC);
         return defect != BatchDefect.NONE
-                        && matches(file, position + BatchDescriptor.ATTRIBUTES, end, new CRC32C(), stored)
+                        && window.matches(new CRC32C(), position + BatchDescriptor.ATTRIBUTES, end, stored)
                 ? new UnsupportedBatch(path, position, defect.textAt(header, 0, (int) size), isChecksummed)
                 : null;
-    }
-
-    private static boolean matches(FileHandle file, long from, long end, Checksum sum, int stored) throws IOException {
-        final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
-        for (long at = from; at < end; at += CHUNK_BYTES) {
-            file.read(chunk.clear().limit((int) Math.min(CHUNK_BYTES, end - at)), at);
-            sum.update(chunk.flip());
-        }
-        return (int) sum.getValue() == stored;
     }
 
     /** {@return the error that reports this batch} */
