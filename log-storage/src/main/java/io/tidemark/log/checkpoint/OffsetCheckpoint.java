@@ -8,53 +8,17 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A checkpoint file in Kafka's format: a line "0", the entry count, then "topic partition offset" lines. It may be
- * stale, and reads as empty if missing or corrupt. Guarded by the store's monitor.
- */
+/** Kafka's format of a checkpoint file: a line "0", the entry count, then "topic partition offset" lines. */
 public final class OffsetCheckpoint {
-    private final FileSystem fileSystem;
-    private final Path path;
+    private OffsetCheckpoint() {}
 
-    public OffsetCheckpoint(FileSystem fileSystem, Path path) {
-        this.fileSystem = fileSystem;
-        this.path = path;
-    }
-
-    /**
-     * Reads the file.
-     *
-     * @return a new map; empty when the file is missing or corrupt
-     */
-    public Map<TopicPartition, Long> read() throws IOException {
-        final Map<TopicPartition, Long> offsets = readIfSound();
-        return offsets == null ? new HashMap<>() : offsets;
-    }
-
-    /**
-     * Reads the file.
-     *
-     * @return a new map, empty when the file is missing; null when it is corrupt
-     */
-    @Nullable
-    Map<TopicPartition, Long> readIfSound() throws IOException {
+    /** Returns a new map, which is empty if the file is missing, or null if the file is corrupt. */
+    public static @Nullable Map<TopicPartition, Long> read(FileSystem fileSystem, Path path) throws IOException {
         final String text = SmallFile.read(fileSystem, path);
         return text == null ? new HashMap<>() : parse(text);
     }
 
-    /** Replaces the file durably. */
-    public void write(Map<TopicPartition, Long> offsets) throws IOException {
-        SmallFile.replace(fileSystem, path, encode(offsets));
-    }
-
-    /** Replaces the file durably. */
-    /** The caller fsyncs the directory. */
-    void replaceUnsynced(String text) throws IOException {
-        SmallFile.prepare(fileSystem, path, text);
-        SmallFile.rename(fileSystem, path);
-    }
-
-    static String encode(Map<TopicPartition, Long> offsets) {
+    public static String encode(Map<TopicPartition, Long> offsets) {
         final StringBuilder text = new StringBuilder(64 + offsets.size() * 32);
         text.append("0\n").append(offsets.size()).append('\n');
         offsets.forEach((partition, offset) -> text.append(partition.topic())

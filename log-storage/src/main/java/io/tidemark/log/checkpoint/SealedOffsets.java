@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 public final class SealedOffsets {
     private final FileSystem fileSystem;
     private final Path sealedFile;
-    private final OffsetCheckpoint kafkaFile;
+    private final Path kafkaFile;
     private @Nullable IOException failure;
 
     private SealedOffsets(FileSystem fileSystem, Path directory, String sealedName, String kafkaName) {
         this.fileSystem = fileSystem;
         this.sealedFile = directory.resolve(sealedName);
-        this.kafkaFile = new OffsetCheckpoint(fileSystem, directory.resolve(kafkaName));
+        this.kafkaFile = directory.resolve(kafkaName);
     }
 
     public static SealedOffsets logStarts(FileSystem fileSystem, Path directory) {
@@ -50,7 +50,7 @@ public final class SealedOffsets {
      * @return a new map, empty when the file is missing; null when it cannot be parsed
      */
     public @Nullable Map<TopicPartition, Long> readKafkaFile() throws IOException {
-        return kafkaFile.readIfSound();
+        return OffsetCheckpoint.read(fileSystem, kafkaFile);
     }
 
     /** Whether both files hold these offsets; false after an import, corruption or a crash between the two writes. */
@@ -59,7 +59,7 @@ public final class SealedOffsets {
         final boolean isSealed =
                 found == null ? offsets.isEmpty() && !fileSystem.exists(sealedFile) : offsets.equals(found);
         try {
-            return isSealed && offsets.equals(kafkaFile.readIfSound());
+            return isSealed && offsets.equals(readKafkaFile());
         } catch (final IOException e) {
             // Rewriting the file either repairs it or reports the error.
             return false;
@@ -73,7 +73,8 @@ public final class SealedOffsets {
         SmallFile.rename(fileSystem, sealedFile);
         boolean isCopied = false;
         try {
-            kafkaFile.replaceUnsynced(text);
+            SmallFile.prepare(fileSystem, kafkaFile, text);
+            SmallFile.rename(fileSystem, kafkaFile);
             isCopied = true;
         } catch (final IOException e) {
             // Not thrown, because only the checksummed file is authoritative.

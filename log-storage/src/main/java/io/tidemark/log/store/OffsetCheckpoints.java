@@ -4,22 +4,22 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.OffsetCheckpoint;
+import io.tidemark.log.checkpoint.OffsetTable;
 import io.tidemark.log.checkpoint.SealedOffsets;
+import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.state.LogStartChange;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.agrona.concurrent.NanoClock;
 
@@ -30,26 +30,15 @@ import org.agrona.concurrent.NanoClock;
 public final class OffsetCheckpoints {
     private final Path directory;
     private final SealedOffsets recoveryFiles;
-    private final OffsetCheckpoint highWatermarkFile;
     private final SealedOffsets logStartFiles;
+    private final OffsetTable recoveryPoints;
+    private final OffsetTable highWatermarks;
+    private final OffsetTable logStarts;
+    private final List<OffsetTable> tables;
     private final long intervalNs;
     private final NanoClock clock;
-    private final Map<TopicPartition, Long> recoveryPoints;
-    private Map<TopicPartition, Long> highWatermarks;
-    private Map<TopicPartition, Long> logStarts;
-    /** Removed logs that may still have entries in the files. */
-    private final Set<TopicPartition> forgotten = new HashSet<>();
-
     private final boolean areRecoveryPointsLost;
     private final boolean hasOwnRecoveryPoints;
-    /** Whether the files match the in-memory state. */
-    private boolean arePointsWritten;
-
-    private boolean areStartsWritten;
-    private boolean areHighWatermarksWritten;
-    /** Whether a write failed that may already have renamed its file, which then has higher log starts. */
-    private boolean areStartsUncertain;
-
     private boolean isRunning;
     private long lastWriteNs;
     private long lastNamesNs;
@@ -58,20 +47,28 @@ public final class OffsetCheckpoints {
             throws IOException {
         this.directory = directory;
         this.recoveryFiles = SealedOffsets.recoveryPoints(fileSystem, directory);
-        this.highWatermarkFile = new OffsetCheckpoint(fileSystem, LogFile.HIGH_WATERMARKS.in(directory));
         this.logStartFiles = SealedOffsets.logStarts(fileSystem, directory);
         this.intervalNs = intervalNs;
         this.clock = clock;
         // A version that did not count its runs wrote only Kafka's file, so the sealed one may be stale.
         final Map<TopicPartition, Long> sealed = state.run() == StoreState.NO_RUN ? null : recoveryFiles.read();
-        final Map<TopicPartition, Long> points = sealed != null ? sealed : recoveryFiles.readKafkaFile();
-        this.areRecoveryPointsLost = points == null;
+        final Map<TopicPartition, Long> found = sealed != null ? sealed : recoveryFiles.readKafkaFile();
+        this.areRecoveryPointsLost = found == null;
         this.hasOwnRecoveryPoints = fileSystem.exists(recoveryFiles.path());
-        this.recoveryPoints = points == null ? new HashMap<>() : points;
-        this.arePointsWritten = recoveryFiles.areWritten(recoveryPoints);
-        this.highWatermarks = highWatermarkFile.read();
-        this.logStarts = readLogStarts(fileSystem, !state.equals(StoreState.NEW));
-        this.areStartsWritten = logStartFiles.areWritten(logStarts);
+        final Map<TopicPartition, Long> points = found == null ? new HashMap<>() : found;
+        this.recoveryPoints = new OffsetTable(points, recoveryFiles.areWritten(points), recoveryFiles::write);
+        final Path marksFile = LogFile.HIGH_WATERMARKS.in(directory);
+        final Map<TopicPartition, Long> marks = OffsetCheckpoint.read(fileSystem, marksFile);
+        this.highWatermarks = new OffsetTable(marks == null ? new HashMap<>() : marks, false, next -> {
+            SmallFile.replace(fileSystem, marksFile, OffsetCheckpoint.encode(next));
+            return true;
+        });
+        final Map<TopicPartition, Long> starts = readLogStarts(fileSystem, !state.equals(StoreState.NEW));
+        this.logStarts = new OffsetTable(starts, logStartFiles.areWritten(starts), next -> {
+            next.values().removeIf(start -> start == 0);
+            return logStartFiles.write(next);
+        });
+        this.tables = List.of(recoveryPoints, highWatermarks, logStarts);
         this.lastWriteNs = clock.nanoTime() - intervalNs;
         this.lastNamesNs = lastWriteNs;
     }
@@ -126,25 +123,25 @@ public final class OffsetCheckpoints {
 
     /** Returns the logs that have flushed records, or if {@code countsDeleted}, ever had any. */
     synchronized List<TopicPartition> withRecords(boolean countsDeleted) {
-        return recoveryPoints.keySet().stream()
+        return checkpointed().stream()
                 .filter(partition -> recoveryPoint(partition) > (countsDeleted ? 0 : logStart(partition)))
                 .toList();
     }
 
     synchronized boolean isCheckpointed(TopicPartition partition) {
-        return recoveryPoints.containsKey(partition);
+        return recoveryPoints.has(partition);
     }
 
     /** Durably replaces what is stored under a log's name with what the log's own directory says. */
     synchronized void adopt(TopicPartition partition, long recoveryPoint, long startOffset) throws IOException {
         writeRecoveryPoint(partition, recoveryPoint);
-        if (logStart(partition) != startOffset) {
-            writeLogStarts(Map.of(partition, startOffset));
+        if (logStart(partition) != startOffset || !logStarts.isWritten()) {
+            logStarts.set(Map.of(partition, startOffset));
         }
     }
 
     synchronized List<TopicPartition> checkpointed() {
-        return List.copyOf(recoveryPoints.keySet());
+        return recoveryPoints.partitions();
     }
 
     /** Updates the checksummed files. Must precede writing the store state, which makes them authoritative. */
@@ -154,51 +151,41 @@ public final class OffsetCheckpoints {
     }
 
     private void writeWhatIsLate() throws IOException {
-        if (!arePointsWritten) {
-            arePointsWritten = recoveryFiles.write(recoveryPoints);
-        }
-        if (!areStartsWritten) {
-            areStartsWritten = logStartFiles.write(logStarts);
-        }
+        recoveryPoints.writeIfLate();
+        logStarts.writeIfLate();
     }
 
     synchronized void endRun(List<TopicPartition> existing) throws IOException {
-        recoveryPoints.keySet().retainAll(new HashSet<>(existing));
-        arePointsWritten = false;
-        areStartsWritten &= !logStarts.keySet().retainAll(new HashSet<>(existing));
+        forgetAllBut(existing);
+        recoveryPoints.distrustFile();
         writeWhatIsLate();
-        if (!arePointsWritten || !areStartsWritten) {
+        if (!recoveryPoints.isWritten() || !logStarts.isWritten()) {
             throw new IOException(
                     "checkpoints for Kafka's tools cannot be written: directory=" + directory
                             + "; the next start recovers all logs",
-                    arePointsWritten ? logStartFiles.failure() : recoveryFiles.failure());
+                    recoveryPoints.isWritten() ? logStartFiles.failure() : recoveryFiles.failure());
         }
     }
 
     /** Records a log and its flushed offset in memory, for the next checkpoint. */
     synchronized void updateRecoveryPoint(OpenLog log) {
-        arePointsWritten &= recoveryPoints.put(log.partition(), log.flushedOffset()) != null;
+        recoveryPoints.setLater(log.partition(), log.flushedOffset());
     }
 
     /** Returns the recovery point, or 0 if unknown. */
     synchronized long recoveryPoint(TopicPartition partition) {
-        return recoveryPoints.getOrDefault(partition, 0L);
+        return recoveryPoints.get(partition);
     }
 
     /** Lowers a recovery point durably, if it is above an offset. */
     synchronized void lowerRecoveryPoint(TopicPartition partition, long offset) throws IOException {
-        if (recoveryPoint(partition) > offset) {
-            writeRecoveryPoint(partition, offset);
-        }
+        recoveryPoints.lower(partition, offset, offset);
     }
 
     /** Sets a recovery point durably. */
     synchronized void writeRecoveryPoint(TopicPartition partition, long offset) throws IOException {
         if (recoveryPoint(partition) != offset) {
-            final Map<TopicPartition, Long> next = new HashMap<>(recoveryPoints);
-            next.put(partition, offset);
-            arePointsWritten = recoveryFiles.write(next);
-            recoveryPoints.put(partition, offset);
+            recoveryPoints.set(Map.of(partition, offset));
         }
     }
 
@@ -211,22 +198,17 @@ public final class OffsetCheckpoints {
         if (now - lastWriteNs < intervalNs) {
             return 0;
         }
-        boolean hasMoved = !areStartsWritten;
+        boolean hasMoved = !logStarts.isWritten();
         final List<OpenLog> logs = open.all();
         for (int i = 0; i < logs.size(); i++) {
             final OpenLog log = logs.get(i);
             // Read under the monitor: a truncation lowers the flushed offset first and then the recovery point.
             final long flushed = log.flushedOffset();
-            final Long before = recoveryPoints.get(log.partition());
-            if (before == null || before != flushed) {
-                recoveryPoints.put(log.partition(), flushed);
-                arePointsWritten = false;
-                hasMoved = true;
-            }
+            hasMoved |= recoveryPoints.setLater(log.partition(), flushed);
         }
         // A write that only adds logs must not delay the one that advances their recovery points.
-        final boolean isDue = hasMoved || now - lastNamesNs >= intervalNs;
-        if (!isRunning || !isDue || (arePointsWritten && areStartsWritten)) {
+        final boolean isDue = hasMoved || (now - lastNamesNs >= intervalNs && !recoveryPoints.isWritten());
+        if (!isRunning || !isDue) {
             return 0;
         }
         lastWriteNs = hasMoved ? now : lastWriteNs;
@@ -241,83 +223,52 @@ public final class OffsetCheckpoints {
 
     /** Returns the checkpointed log start, or 0 if unknown. */
     synchronized long logStart(TopicPartition partition) {
-        return logStarts.getOrDefault(partition, 0L);
+        return logStarts.get(partition);
     }
 
     /** Lowers a recorded log start durably because its log is truncated. */
     synchronized void lowerLogStart(TopicPartition partition, long endOffset, long startOffset) throws IOException {
-        if (logStart(partition) > endOffset) {
-            writeLogStarts(Map.of(partition, startOffset));
-        } else if (areStartsUncertain) {
-            writeLogStarts(Map.of());
-        }
+        logStarts.lower(partition, endOffset, startOffset);
     }
 
     /** Raises log starts durably. */
-    synchronized void raiseLogStarts(List<LogStartChange> changes) throws IOException {
+    synchronized void raiseLogStarts(Collection<LogStartChange> changes) throws IOException {
         final Map<TopicPartition, Long> raised = raisedBy(changes);
         if (!raised.isEmpty()) {
-            writeLogStarts(raised);
+            logStarts.set(raised);
         }
     }
 
     /** Raises log starts at segment boundaries in memory. They are written when there is space. */
-    synchronized void raiseLogStartsLater(List<LogStartChange> changes) {
-        logStarts.putAll(raisedBy(changes));
-        areStartsWritten = false;
+    synchronized void raiseLogStartsLater(Collection<LogStartChange> changes) {
+        raisedBy(changes).forEach(logStarts::setLater);
     }
 
-    private Map<TopicPartition, Long> raisedBy(List<LogStartChange> changes) {
+    private Map<TopicPartition, Long> raisedBy(Collection<LogStartChange> changes) {
         final Map<TopicPartition, Long> raised = new HashMap<>();
         for (final LogStartChange change : changes) {
             // Checked under the monitor: a truncation increments its count before lowering the start.
-            final TopicPartition partition = change.partition();
-            if (change.isCurrent() && change.startOffset() > logStart(partition)) {
-                raised.put(partition, change.startOffset());
+            if (change.isCurrent() && change.startOffset() > logStart(change.partition())) {
+                raised.put(change.partition(), change.startOffset());
             }
         }
         return raised;
     }
 
-    private void writeLogStarts(Map<TopicPartition, Long> changed) throws IOException {
-        final Map<TopicPartition, Long> next = new HashMap<>(logStarts);
-        next.putAll(changed);
-        next.values().removeIf(start -> start == 0);
-        try {
-            areStartsWritten = logStartFiles.write(next);
-        } catch (final NoDescriptorException | RuntimeException | Error e) {
-            areStartsWritten = false;
-            areStartsUncertain = true;
-            throw e;
-        }
-        areStartsUncertain = false;
-        logStarts = next;
-    }
-
     /** Drops a log's entries in memory only; see {@link #writeForgotten()}. */
     synchronized void forget(TopicPartition partition) {
-        boolean isNoted = recoveryPoints.remove(partition) != null;
-        arePointsWritten &= !isNoted;
-        isNoted |= highWatermarks.remove(partition) != null;
-        isNoted |= logStarts.remove(partition) != null;
-        if (isNoted || areStartsUncertain) {
-            forgotten.add(partition);
-        }
+        tables.forEach(table -> table.forget(partition));
     }
 
     synchronized void forgetAllBut(List<TopicPartition> existing) {
-        final Set<TopicPartition> gone = new HashSet<>(recoveryPoints.keySet());
-        gone.addAll(highWatermarks.keySet());
-        gone.addAll(logStarts.keySet());
-        existing.forEach(gone::remove);
-        gone.forEach(this::forget);
+        tables.forEach(table -> table.forgetAllBut(existing));
     }
 
-    /** Durably drops the entries of removed logs before a new log reuses a name. */
+    /** Durably drops the entries of a removed log before a new log reuses its name. */
     synchronized void beginAgain(TopicPartition partition) throws IOException {
         forget(partition);
-        if (forgotten.contains(partition)) {
-            writeForgotten();
+        for (final OffsetTable table : tables) {
+            table.lower(partition, 0, 0);
         }
     }
 
@@ -326,32 +277,19 @@ public final class OffsetCheckpoints {
      * recovery point without a directory as data loss.
      */
     synchronized void writeForgotten() throws IOException {
-        if (!forgotten.isEmpty()) {
-            arePointsWritten = recoveryFiles.write(recoveryPoints);
-            highWatermarkFile.write(highWatermarks);
-            areStartsWritten = logStartFiles.write(logStarts);
-            forgotten.clear();
+        for (final OffsetTable table : tables) {
+            table.writeIfAhead();
         }
     }
 
-    /**
-     * Returns the high watermark that was checkpointed last.
-     *
-     * @return an offset, 0 when there is none
-     */
+    /** Returns the high watermark that was checkpointed last, or 0 if there is none. */
     public synchronized long highWatermark(TopicPartition partition) {
-        return highWatermarks.getOrDefault(partition, 0L);
+        return highWatermarks.get(partition);
     }
 
     /** Lowers the checkpoint of a high watermark durably, if it is above an offset. */
     synchronized void lowerHighWatermark(TopicPartition partition, long offset) throws IOException {
-        if (highWatermark(partition) > offset) {
-            areHighWatermarksWritten = false;
-            final Map<TopicPartition, Long> next = new HashMap<>(highWatermarks);
-            next.put(partition, offset);
-            highWatermarkFile.write(next);
-            highWatermarks.put(partition, offset);
-        }
+        highWatermarks.lower(partition, offset, offset);
     }
 
     /**
@@ -367,28 +305,17 @@ public final class OffsetCheckpoints {
                         + ", highWatermark=" + entry.getValue() + "; offsets count from 0");
             }
         }
-        final Map<TopicPartition, Long> next = new HashMap<>(highWatermarks);
-        if (!offsets.keySet().containsAll(next.keySet())) {
-            next.keySet().retainAll(new HashSet<>(directories.existing()));
+        if (!offsets.keySet().containsAll(highWatermarks.partitions())) {
+            highWatermarks.forgetAllBut(directories.existing());
         }
-        next.putAll(offsets);
-        if (areHighWatermarksWritten && forgotten.isEmpty() && next.equals(highWatermarks)) {
-            return;
-        }
-        final Map<TopicPartition, Long> highest = new HashMap<>(highWatermarks);
-        next.forEach((partition, offset) -> highest.merge(partition, offset, Math::max));
-        areHighWatermarksWritten = false;
         try {
-            highWatermarkFile.write(next);
-        } catch (final NoSpaceException e) {
-            // The old file is intact.
-            throw e;
-        } catch (final IOException | RuntimeException | Error e) {
-            // The new file may be in place, so a later truncation must lower its values too.
-            highWatermarks = highest;
+            highWatermarks.set(offsets);
+        } catch (final NoSpaceException oldFileIsIntact) {
+            throw oldFileIsIntact;
+        } catch (final IOException e) {
+            // The new file may be in place, and a truncation keeps as much of its values as it can.
+            offsets.forEach((log, offset) -> highWatermarks.setLater(log, Math.max(offset, highWatermark(log))));
             throw e;
         }
-        highWatermarks = next;
-        areHighWatermarksWritten = true;
     }
 }

@@ -17,14 +17,17 @@ import io.tidemark.log.state.SizeLimit;
 import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import org.agrona.collections.LongArrayList;
 
 /**
  * Applies retention to all logs: decides, checkpoints the new log starts in one write, then deletes. On a full disk it
  * deletes first. A check runs at the configured interval, and earlier if a log has outgrown {@code retentionBytes} or
- * the store has grown by a part of its size limit. Maintenance thread only.
+ * the store has grown by a part of its size limit. It applies {@code Log.scheduleDeleteBefore} in the same way.
+ * Maintenance thread only.
  */
 public final class StoreRetention {
     private static final long RECOUNT_INTERVAL_MS = 1_000;
@@ -40,10 +43,10 @@ public final class StoreRetention {
     private final SizeLimit sizeLimit;
     private final CompactionRound round = new CompactionRound();
     private final PinnedLogs pinned = new PinnedLogs();
-    private final ScheduledDeletions scheduled;
     private final long intervalMs;
     private final long bytesMax;
     private long lastMs;
+    private long scheduledAtMs = Long.MIN_VALUE;
     private long grownBytes;
     private boolean isOutgrown;
     private boolean isRejecting;
@@ -56,6 +59,7 @@ public final class StoreRetention {
     private final List<OpenLog> logs = new ArrayList<>();
 
     private final LongArrayList truncations = new LongArrayList();
+    private final Map<OpenLog, LogStartChange> due = new LinkedHashMap<>();
     private final List<LogFacts> facts = new ArrayList<>();
     private final List<RetentionDecision> decisions = new ArrayList<>();
     private final List<RetentionDecision> checkedDecisions = new ArrayList<>();
@@ -63,14 +67,13 @@ public final class StoreRetention {
     public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, SizeLimit sizeLimit, long nowMs) {
         this.sizeLimit = sizeLimit;
         this.offsets = offsets;
-        this.scheduled = new ScheduledDeletions(offsets);
         this.intervalMs = config.retentionInterval().toMillis();
         this.bytesMax = config.bytesMax();
         this.lastMs = nowMs - intervalMs;
     }
 
     public int run(List<OpenLog> open, List<OpenLog> changed, long nowMs) throws IOException {
-        final int work = scheduled.run(changed, nowMs);
+        final int work = deleteScheduled(changed, nowMs);
         final boolean isCompacted = round.pollEnd(nowMs);
         isRejecting = pollRejection(nowMs);
         observeSizes(changed);
@@ -102,6 +105,7 @@ public final class StoreRetention {
             truncations.clear();
             facts.clear();
             decisions.clear();
+            due.clear();
         }
     }
 
@@ -215,12 +219,23 @@ public final class StoreRetention {
 
     private int act(List<RetentionDecision> capped, long nowMs) throws IOException {
         int work = 0;
-        boolean isAnyDropped = false;
         for (int i = 0; i < logs.size(); i++) {
-            work += rollIfDue(logs.get(i), capped.get(i), nowMs);
-            isAnyDropped |= capped.get(i).dropped() > 0;
+            final OpenLog log = logs.get(i);
+            work += rollIfDue(log, capped.get(i), nowMs);
+            if (capped.get(i).dropped() > 0) {
+                due.put(log, log.owners().segments().startChange(newStart(i, capped), truncations.getLong(i)));
+            }
         }
-        return isAnyDropped ? work + delete(capped) : work;
+        if (due.isEmpty()) {
+            return work;
+        }
+        try {
+            offsets.raiseLogStarts(due.values());
+        } catch (final NoSpaceException e) {
+            // Delete first to free space. The first remaining segment then implies the log start.
+            offsets.raiseLogStartsLater(due.values());
+        }
+        return work + deleteDue();
     }
 
     private static int rollIfDue(OpenLog log, RetentionDecision decision, long nowMs) {
@@ -232,33 +247,57 @@ public final class StoreRetention {
         }
     }
 
-    private int delete(List<RetentionDecision> capped) throws IOException {
-        final List<LogStartChange> changes = new ArrayList<>();
-        for (int i = 0; i < logs.size(); i++) {
-            if (capped.get(i).dropped() > 0) {
-                changes.add(logs.get(i).owners().segments().startChange(newStart(i, capped), truncations.getLong(i)));
-            }
+    private int deleteScheduled(List<OpenLog> changed, long nowMs) throws IOException {
+        if (nowMs < scheduledAtMs) {
+            return 0;
         }
+        scheduledAtMs = nowMs + PAUSE_MS;
         try {
-            offsets.raiseLogStarts(changes);
-        } catch (final NoSpaceException e) {
-            // Delete first to free space. The first remaining segment then implies the log start.
-            offsets.raiseLogStartsLater(changes);
+            for (int i = 0; i < changed.size(); i++) {
+                prepareScheduled(changed.get(i));
+            }
+            if (!due.isEmpty()) {
+                offsets.raiseLogStarts(due.values());
+                deleteDue();
+            }
+            return due.size();
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            // The requests stay scheduled.
+            return 0;
+        } finally {
+            due.clear();
         }
-        int work = 0;
-        for (int i = 0; i < logs.size(); i++) {
-            if (capped.get(i).dropped() > 0) {
-                final OpenLog log = logs.get(i);
-                try {
-                    work += log.retention().delete(newStart(i, capped), truncations.getLong(i));
-                } catch (final IOException | RuntimeException e) {
-                    if (!NoDescriptorException.explains(e)) {
-                        log.fail(e);
-                    }
-                }
+    }
+
+    private void prepareScheduled(OpenLog log) {
+        try {
+            final LogStartChange change = log.retention().prepareScheduled();
+            if (change != null) {
+                due.put(log, change);
+            }
+        } catch (final IOException | RuntimeException e) {
+            onFailure(log, e);
+        }
+    }
+
+    /** Returns the number of deleted segments. */
+    private int deleteDue() {
+        int dropped = 0;
+        for (final Map.Entry<OpenLog, LogStartChange> entry : due.entrySet()) {
+            final LogStartChange change = entry.getValue();
+            try {
+                dropped += entry.getKey().retention().delete(change.startOffset(), change.truncations());
+            } catch (final IOException | RuntimeException e) {
+                onFailure(entry.getKey(), e);
             }
         }
-        return work;
+        return dropped;
+    }
+
+    private static void onFailure(OpenLog log, Exception cause) {
+        if (!NoDescriptorException.explains(cause)) {
+            log.fail(cause);
+        }
     }
 
     private long newStart(int log, List<RetentionDecision> capped) {
