@@ -45,6 +45,10 @@ public final class OffsetTable {
         return offsets.containsKey(partition);
     }
 
+    public int size() {
+        return offsets.size();
+    }
+
     public List<TopicPartition> partitions() {
         return List.copyOf(offsets.keySet());
     }
@@ -97,11 +101,9 @@ public final class OffsetTable {
         }
     }
 
-    /** Writes the file if any of its entries may be ahead. */
-    public void writeIfAhead() throws IOException {
-        if (!ahead.isEmpty()) {
-            writeIfLate();
-        }
+    /** Whether any entry of the file may be ahead. */
+    public boolean mayBeAhead() {
+        return !ahead.isEmpty();
     }
 
     public void writeIfLate() throws IOException {

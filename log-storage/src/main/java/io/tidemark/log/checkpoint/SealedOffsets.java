@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * monitor.
  */
 public final class SealedOffsets {
+    /** A checkpoint with this many entries is not rewritten for each log's change, where that can be avoided. */
+    public static final int MANY_LOGS = 16;
+
     private final FileSystem fileSystem;
     private final Path sealedFile;
     private final Path kafkaFile;

@@ -198,8 +198,8 @@ public final class LogRemoval {
             if (!next.getValue().isDue(nowNs)) {
                 continue;
             }
-            if (tried++ == 0) {
-                forgetDurably();
+            if (tried++ == 0 && !forgetDurably()) {
+                break;
             }
             try {
                 directories.deleteTree(next.getKey());
@@ -213,11 +213,13 @@ public final class LogRemoval {
         return deleted;
     }
 
-    private void forgetDurably() {
+    /** Returns false if the directories must wait for a later cycle. */
+    private boolean forgetDurably() {
         try {
-            storeMetadata.offsets().writeForgotten();
+            return storeMetadata.offsets().writeForgotten();
         } catch (final IOException e) {
             // Free the space anyway. After a crash here, the next start conservatively treats the log as lost.
+            return true;
         }
     }
 

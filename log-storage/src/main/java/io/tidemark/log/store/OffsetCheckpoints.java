@@ -28,6 +28,9 @@ import org.agrona.concurrent.NanoClock;
  * whole under the monitor, to avoid lost updates. An offset is lowered on disk before it is lowered in memory.
  */
 public final class OffsetCheckpoints {
+    /** With this pause, the bytes per second that removals of logs write do not grow with the store. */
+    private static final long PAUSE_NS_PER_LOG = 1_000_000;
+
     private final Path directory;
     private final SealedOffsets recoveryFiles;
     private final SealedOffsets logStartFiles;
@@ -42,6 +45,7 @@ public final class OffsetCheckpoints {
     private boolean isRunning;
     private long lastWriteNs;
     private long lastNamesNs;
+    private long lastForgottenNs;
 
     OffsetCheckpoints(FileSystem fileSystem, Path directory, StoreState state, long intervalNs, NanoClock clock)
             throws IOException {
@@ -71,6 +75,7 @@ public final class OffsetCheckpoints {
         this.tables = List.of(recoveryPoints, highWatermarks, logStarts);
         this.lastWriteNs = clock.nanoTime() - intervalNs;
         this.lastNamesNs = lastWriteNs;
+        this.lastForgottenNs = lastWriteNs;
     }
 
     /**
@@ -244,6 +249,18 @@ public final class OffsetCheckpoints {
         raisedBy(changes).forEach(logStarts::setLater);
     }
 
+    /** Raises a log start that the log's manifest has stored. The next checkpoint includes it. */
+    synchronized void raiseLogStartLater(TopicPartition partition, long offset) {
+        if (offset > logStart(partition)) {
+            logStarts.setLater(partition, offset);
+        }
+    }
+
+    /** Whether logs that have a manifest store a deletion there, and leave the checkpoint for later. */
+    synchronized boolean hasManyLogStarts() {
+        return logStarts.size() >= SealedOffsets.MANY_LOGS;
+    }
+
     private Map<TopicPartition, Long> raisedBy(Collection<LogStartChange> changes) {
         final Map<TopicPartition, Long> raised = new HashMap<>();
         for (final LogStartChange change : changes) {
@@ -275,11 +292,25 @@ public final class OffsetCheckpoints {
     /**
      * Durably drops the entries of removed logs. Call before deleting a renamed directory, because startup treats a
      * recovery point without a directory as data loss.
+     *
+     * @return false if a large store has done this lately, and waits for more removals to share the write
      */
-    synchronized void writeForgotten() throws IOException {
-        for (final OffsetTable table : tables) {
-            table.writeIfAhead();
+    synchronized boolean writeForgotten() throws IOException {
+        final long now = clock.nanoTime();
+        final int logs = recoveryPoints.size();
+        if (tables.stream().noneMatch(OffsetTable::mayBeAhead)) {
+            return true;
         }
+        if (logs >= SealedOffsets.MANY_LOGS && now - lastForgottenNs < Math.min(intervalNs, logs * PAUSE_NS_PER_LOG)) {
+            return false;
+        }
+        for (final OffsetTable table : tables) {
+            if (table.mayBeAhead()) {
+                table.writeIfLate();
+            }
+        }
+        lastForgottenNs = clock.nanoTime();
+        return true;
     }
 
     /** Returns the high watermark that was checkpointed last, or 0 if there is none. */
