@@ -57,7 +57,7 @@ public final class LowerBounds {
         HASHED_BELOW("hashedBelow"),
         SEGMENTS_HASH("segmentsHash"),
         PREVIOUS_HASH("previousHash"),
-        /** A hash of the data directory's id and the log's name. */
+        /** A hash of the data directory's id and the log's name. See also {@link #raiseStartAlone}. */
         HOME("home"),
         /** The run of that data directory that last opened the log. */
         RUN("run"),
@@ -81,6 +81,7 @@ public final class LowerBounds {
     /** Set without the monitor, so that a roll never waits for an fsync. */
     private volatile long lastSegment;
 
+    private long claimedHome;
     private boolean wasFound;
     private boolean isTied;
     /** Whether the file is known to exist with its full size, also after a power failure. */
@@ -211,7 +212,8 @@ public final class LowerBounds {
 
     /** Ties the manifest to the present files and to a run. The next write stores that. */
     public synchronized void claim(long home, long run) {
-        put(Bound.HOME, home);
+        claimedHome = home;
+        put(Bound.HOME, ownsStart(home) ? home ^ 1 : home);
         put(Bound.RUN, run);
         put(Bound.CLOSED_BYTES, 0);
         isClaimed = true;
@@ -258,6 +260,49 @@ public final class LowerBounds {
             hash(view, startOffset);
             raiseDurably(Bound.LOG_START, startOffset);
         }
+    }
+
+    /**
+     * Like {@link #raiseStart}, without the data directory's checkpoint. It inverts the lowest bit of the home, so that
+     * release 0.5 takes the log for a moved one and reads its start from here.
+     *
+     * @return false if the start was not stored
+     */
+    public synchronized boolean raiseStartAlone(LogView view, long startOffset) {
+        if (path == null || !isClaimed) {
+            return false;
+        }
+        final long[] before = values.clone();
+        boolean isStored = false;
+        try {
+            put(Bound.HOME, claimedHome ^ 1);
+            put(Bound.LOG_START, startOffset);
+            hash(view, startOffset);
+            write(path, true);
+            isStored = true;
+        } catch (final IOException e) {
+            isTrimmed = false;
+        } finally {
+            if (!isStored) {
+                System.arraycopy(before, 0, values, 0, values.length);
+            }
+        }
+        return isStored;
+    }
+
+    /** Whether the log has used {@link #raiseStartAlone} at this home, whose checkpoint may therefore be behind. */
+    private boolean ownsStart(long home) {
+        return get(Bound.HOME) == (home ^ 1);
+    }
+
+    /** Returns the log start if the log {@linkplain #ownsStart owns} it at this home, and otherwise 0. */
+    public synchronized long startOwnedAt(long home) {
+        return ownsStart(home) ? get(Bound.LOG_START) : 0;
+    }
+
+    /** Whether the manifest was written under this name in this data directory. */
+    public synchronized boolean isAt(long home) {
+        return get(Bound.HOME) == home || ownsStart(home);
     }
 
     /** Durably announces that compaction replaces segments, which end at an offset, with their copies. */

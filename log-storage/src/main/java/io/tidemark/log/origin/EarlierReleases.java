@@ -23,7 +23,7 @@ final class EarlierReleases {
         final Checkpointed store = evidence.store();
         final CopyEvidence copy = store.state().copy();
         // The run in the manifest of a backup or a moved log is not one of this data directory.
-        final boolean hasRun = evidence.manifest().get(Bound.HOME) == store.home()
+        final boolean hasRun = evidence.manifest().isAt(store.home())
                 ? evidence.manifest().get(Bound.RUN) < store.state().manifestsSince()
                 : copy.manifestsSince() < 0 && copy.filesPlacedMs() > 0;
         final boolean isRestored =

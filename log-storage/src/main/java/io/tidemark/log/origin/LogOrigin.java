@@ -36,7 +36,7 @@ public record LogOrigin(Kind kind, LowerBounds manifest, Checkpointed store, lon
 
     /** For a new log, a replica, and a log whose open has corrected the data directory. */
     public static LogOrigin original(LowerBounds manifest, Checkpointed store) {
-        return new LogOrigin(Kind.ORIGINAL, manifest, store, store.logStart());
+        return new LogOrigin(Kind.ORIGINAL, manifest, store, Math.max(store.logStart(), manifest.startOwnedAt(store.home())));
     }
 
     /** Must be called before anything changes the log's directory. */
@@ -73,7 +73,7 @@ public record LogOrigin(Kind kind, LowerBounds manifest, Checkpointed store, lon
             return wasRunning(evidence) ? Kind.LIVE_COPY : Kind.CLOSED_COPY;
         }
         final boolean isPutBack = evidence.has(Sign.TOUCHED) && isContradicted(evidence);
-        return isPutBack || manifest.get(Bound.HOME) != store.home() ? Kind.MOVED : Kind.ORIGINAL;
+        return isPutBack || !manifest.isAt(store.home()) ? Kind.MOVED : Kind.ORIGINAL;
     }
 
     /**

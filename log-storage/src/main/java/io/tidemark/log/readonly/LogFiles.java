@@ -58,6 +58,8 @@ final class LogFiles {
     /** Whether the data directory describes the log as it is. Only a copy or a move could change that. */
     private volatile boolean isSettled;
 
+    private volatile long home;
+
     LogFiles(FileSystem fileSystem, Path dataDirectory, TopicPartition partition, @Nullable StoreView shared) {
         this.fileSystem = fileSystem;
         this.dataDirectory = dataDirectory;
@@ -201,17 +203,16 @@ final class LogFiles {
     }
 
     private long checkpointedStart() throws IOException {
-        if (isSettled) {
-            return StoreView.logStart(fileSystem, dataDirectory, partition);
-        }
-        final LogOrigin origin = origin();
-        final long own = origin.manifest().get(Bound.LOG_START);
-        if (origin.isForeign() || origin.logStart() < origin.store().logStart()) {
+        final LogOrigin origin = isSettled ? null : origin();
+        if (origin != null && (origin.isForeign() || origin.logStart() < origin.store().logStart())) {
             return origin.logStart();
         }
+        final LowerBounds manifest = origin != null ? origin.manifest() : LowerBounds.read(fileSystem, directory);
         // The log may have deleted records or started again since the shared files were read.
-        final boolean isCurrent = shared != null && !shared.areStartsCorrupt() && origin.logStart() == own;
-        return isCurrent ? own : StoreView.logStart(fileSystem, dataDirectory, partition);
+        if (origin != null && shared != null && !shared.areStartsCorrupt() && origin.logStart() == manifest.get(Bound.LOG_START)) {
+            return origin.logStart();
+        }
+        return Math.max(StoreView.logStart(fileSystem, dataDirectory, partition), manifest.startOwnedAt(home));
     }
 
     long recoveryPoint() throws IOException {
@@ -227,7 +228,8 @@ final class LogFiles {
     private LogOrigin origin() throws IOException {
         final StoreView store = shared != null ? shared : new StoreView(fileSystem, dataDirectory);
         final LogOrigin origin = LogOrigin.read(fileSystem, directory, store.about(partition));
-        isSettled = shared == null && origin.kind() == LogOrigin.Kind.ORIGINAL && origin.logStart() == origin.store().logStart();
+        home = origin.store().home();
+        isSettled = shared == null && origin.kind() == LogOrigin.Kind.ORIGINAL && origin.logStart() >= origin.store().logStart();
         return origin;
     }
 }

@@ -82,6 +82,7 @@ final class ClosedLog {
             this.origin = LogOrigin.read(fileSystem, logDir.directory(), stored);
         }
         this.bounds = origin.manifest();
+        store.takeStartFrom(origin, partition);
     }
 
     /** Whether the log has a manifest that it does not keep up to date, or that Kafka has made wrong. */
@@ -299,7 +300,7 @@ final class ClosedLog {
     private void adopt(long startOffset, long endOffset) throws IOException {
         final long storedStart = store.offsets().logStart(partition);
         final boolean isFromOneCopy = origin.isLive() && origin.store().isTouched();
-        if (storedStart > startOffset && !isFromOneCopy && bounds.get(Bound.HOME) == store.homeOf(partition)) {
+        if (storedStart > startOffset && !isFromOneCopy && bounds.isAt(store.homeOf(partition))) {
             warn("the log was restored from an earlier copy, so records that were deleted since are visible again:"
                     + " directory=" + logDir.directory() + ", logStartOffset=" + startOffset + ", before="
                     + storedStart);

@@ -9,6 +9,8 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
+import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.RecoveredMarker;
 import io.tidemark.log.checkpoint.StoreFiles;
@@ -120,7 +122,33 @@ public final class StoreMetadata {
         if (isBrokers()) {
             // Such a log has no topic id, so opening it recreates it instead of failing.
             orphaned.forEach(partition -> closedSizes.remove(partition.toString()));
+        } else if (offsets.hasManyLogStarts()) {
+            takeStartsOfUnclosedLogs();
         }
+    }
+
+    /** Makes the next checkpoint right also for the logs that this run does not open. */
+    private void takeStartsOfUnclosedLogs() throws IOException {
+        for (final TopicPartition partition : new LogDirectories(fileSystem, directory).existing()) {
+            try {
+                if (!isClean(partition)) {
+                    takeStartFrom(originOf(partition), partition);
+                }
+            } catch (final IOException | StorageException e) {
+                // The open of the log reads the manifest again.
+            }
+        }
+    }
+
+    /** Takes over a log start that may be stored only in the log's manifest. */
+    void takeStartFrom(LogOrigin origin, TopicPartition partition) {
+        if (!origin.isForeign() && origin.logStart() > origin.store().logStart()) {
+            offsets.raiseLogStartLater(partition, origin.logStart());
+        }
+    }
+
+    private LogOrigin originOf(TopicPartition partition) throws IOException {
+        return LogOrigin.read(fileSystem, directory.resolve(partition.toString()), about(partition));
     }
 
     private List<TopicPartition> findOrphaned() throws IOException {
@@ -201,8 +229,7 @@ public final class StoreMetadata {
     /** Whether the checkpoints and the clean shutdown marker may be about other files than those that a log has now. */
     private boolean isForeign(TopicPartition partition) {
         try {
-            final Path logDir = directory.resolve(partition.toString());
-            return !isBrokers() && LogOrigin.read(fileSystem, logDir, about(partition)).isForeign();
+            return !isBrokers() && originOf(partition).isForeign();
         } catch (final IOException | StorageException e) {
             // The open of the log reports it.
             return true;
