@@ -447,7 +447,10 @@ public final class LogRetention {
      */
     private void checkpointStart(long offset) throws IOException {
         try {
-            context.callbacks().raiseLogStarts(List.of(segments.startChange(offset, segments.truncations())));
+            context.callbacks()
+                    .raiseLogStart(
+                            segments.startChange(offset, segments.truncations()),
+                            () -> flushPoint.bounds().raiseStartAlone(segments.view(), offset));
         } catch (final NoSpaceException e) {
             final LogView view = segments.view();
             final int dropped = view.floor(offset);

@@ -3,8 +3,8 @@ package io.tidemark.log.state;
 import io.tidemark.log.LogFeature;
 import io.tidemark.log.TopicPartition;
 import java.io.IOException;
-import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** The calls from a log to its store. Thread-safe. */
 public interface StoreCallbacks {
@@ -19,10 +19,11 @@ public interface StoreCallbacks {
     void lowerLogStart(TopicPartition partition, long endOffset, long startOffset) throws IOException;
 
     /**
-     * Raises the durable log starts of logs before anything below them is deleted. A log that was truncated since the
-     * change was decided is left out.
+     * Raises the durable start of a log before anything below it is deleted. The caller holds the flush lock.
+     *
+     * @param inManifest stores the start in the log's manifest instead of the checkpoint, and returns whether it could
      */
-    void raiseLogStarts(List<LogStartChange> changes) throws IOException;
+    void raiseLogStart(LogStartChange change, BooleanSupplier inManifest) throws IOException;
 
     /** Returns the features of the data directory. Never blocks. */
     Set<LogFeature> features();

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -79,8 +80,13 @@ public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     }
 
     @Override
-    public void raiseLogStarts(List<LogStartChange> changes) throws IOException {
-        storeMetadata.offsets().raiseLogStarts(changes);
+    public void raiseLogStart(LogStartChange change, BooleanSupplier inManifest) throws IOException {
+        final OffsetCheckpoints offsets = storeMetadata.offsets();
+        if (offsets.hasManyLogStarts() && inManifest.getAsBoolean()) {
+            offsets.raiseLogStartLater(change.partition(), change.startOffset());
+        } else {
+            offsets.raiseLogStarts(List.of(change));
+        }
     }
 
     @Override

@@ -1,0 +1,178 @@
+package io.tidemark.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.log.checkpoint.SealedOffsets;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.readonly.DirectoryReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A step that is done for each log of a store must not rewrite the store's checkpoints each time. */
+class StoreGrowthTest {
+    private static final UUID TOPIC = new UUID(4, 2);
+    private static final LogConfig CONFIG =
+            LogConfig.builder().segmentBytes(1 << 12).batchBytesMax(1 << 12).build();
+    private static final int LOGS = SealedOffsets.MANY_LOGS + 1;
+    private static final TopicPartition LAST = name(LOGS - 1);
+
+    private final TestTime time = new TestTime();
+    private final FaultyFileSystem fileSystem = new FaultyFileSystem(new MemoryFileSystem(CONFIG.segmentBytes()));
+    private Path directory = Path.of("/data");
+
+    enum Step {
+        DELETE_RECORDS,
+        CLOSE,
+        DELETE_LOG
+    }
+
+    private LogStore open() {
+        return LogStore.open(directory, LogStoreConfig.defaults(), fileSystem, time.epochClock(), time.nanoClock());
+    }
+
+    private static TopicPartition name(int i) {
+        return new TopicPartition("orders", i);
+    }
+
+    private static List<Log> fill(LogStore store, int count) {
+        final List<Log> logs = IntStream.range(0, count)
+                .mapToObj(i -> store.openLog(name(i), TOPIC, CONFIG))
+                .toList();
+        for (final Log log : logs) {
+            log.append(new byte[1]);
+            log.append(new byte[1]);
+            log.flush();
+        }
+        return logs;
+    }
+
+    private long checkpointedStart() throws IOException {
+        return SealedOffsets.logStarts(fileSystem, directory).readKafkaFile().getOrDefault(LAST, 0L);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Step.class)
+    void shouldWriteInProportionToTheNumberOfLogs(Step step) {
+        final long few = bytesPerLog(step, 20);
+        final long many = bytesPerLog(step, 200);
+        assertTrue(many < 1.5 * few, "bytes per log: few=" + few + ", many=" + many);
+    }
+
+    private long bytesPerLog(Step step, int count) {
+        directory = Path.of("/data-" + count);
+        final long before;
+        try (LogStore store = open()) {
+            final List<Log> logs = fill(store, count);
+            store.maintain();
+            before = fileSystem.writtenBytes();
+            for (int i = 0; i < count; i++) {
+                switch (step) {
+                    case DELETE_RECORDS -> logs.get(i).deleteRecordsBefore(1);
+                    case CLOSE -> logs.get(i).close();
+                    case DELETE_LOG -> store.delete(name(i), TOPIC);
+                }
+                store.maintain();
+            }
+        }
+        return (fileSystem.writtenBytes() - before) / count;
+    }
+
+    @Test
+    void shouldFreeTheSpaceOfADeletedLogAfterAPause() {
+        try (LogStore store = open()) {
+            fill(store, LOGS + 1);
+            store.maintain();
+            for (int i = 0; i < 2; i++) {
+                store.delete(name(i), TOPIC);
+                store.maintain();
+                assertEquals(i, store.pendingRemovals());
+            }
+            time.pass(Duration.ofMillis(LOGS));
+            store.maintain();
+            assertEquals(0, store.pendingRemovals());
+        }
+    }
+
+    @Test
+    void shouldKeepADeletionThatOnlyTheManifestHas() throws IOException {
+        final LogStore killed = open();
+        fill(killed, LOGS).forEach(log -> log.deleteRecordsBefore(1));
+        // Another open must not make the checkpoint count again.
+        killed.closeLog(LAST);
+        killed.openLog(LAST, TOPIC, CONFIG).close();
+        assertEquals(0, checkpointedStart());
+        assertEquals(1, new DirectoryReader(fileSystem, directory, LAST).startOffset());
+        final Path image = Path.of("/image");
+        fileSystem.writeDurableImage(directory, image);
+        killed.abandon();
+
+        try (LogStore store = open()) {
+            store.openLog(name(0), TOPIC, CONFIG).close();
+        }
+        assertEquals(1, checkpointedStart());
+
+        directory = image;
+        fileSystem.reboot("boot-2");
+        try (LogStore store = open()) {
+            assertEquals(1, store.openLog(LAST, TOPIC, CONFIG).logStartOffset());
+        }
+    }
+
+    @Test
+    void shouldCheckpointSuchADeletionInMaintenanceAndAtTheClose() throws IOException {
+        try (LogStore store = open()) {
+            final List<Log> logs = fill(store, LOGS);
+            logs.forEach(log -> log.deleteRecordsBefore(1));
+            store.maintain();
+            assertEquals(1, checkpointedStart());
+            logs.get(LOGS - 1).deleteRecordsBefore(2);
+        }
+        assertEquals(2, checkpointedStart());
+    }
+
+    @Test
+    void shouldCheckpointTheDeletionOfAReplicaAtOnce() throws IOException {
+        try (LogStore store = open()) {
+            fill(store, LOGS - 1).forEach(log -> log.deleteRecordsBefore(1));
+            final Log replica = store.openReplica(LAST, TOPIC, CONFIG, () -> 1);
+            replica.append(new byte[1]);
+            replica.deleteRecordsBefore(1);
+            assertEquals(1, checkpointedStart());
+        }
+    }
+
+    @Test
+    void shouldDeleteNothingUnlessTheManifestOrTheCheckpointIsWritten() throws IOException {
+        final LogStore killed = open();
+        final List<Log> logs = fill(killed, LOGS);
+        logs.subList(0, LOGS - 1).forEach(log -> log.deleteRecordsBefore(1));
+        final Log last = logs.get(LOGS - 1);
+        fileSystem.failAll(Call.WRITE, file -> file.endsWith("tidemark.bounds"), new IOException("bad sector"));
+        last.deleteRecordsBefore(1);
+        assertEquals(1, checkpointedStart());
+
+        fileSystem.heal();
+        fileSystem.failAll(Call.WRITE, file -> true, new NoSpaceException("full"));
+        assertThrows(DiskFullException.class, () -> last.deleteRecordsBefore(2));
+        assertFalse(last.isFailed());
+        fileSystem.heal();
+        last.close();
+        killed.abandon();
+        try (LogStore store = open()) {
+            assertEquals(1, store.openLog(LAST, TOPIC, CONFIG).logStartOffset());
+        }
+    }
+}
