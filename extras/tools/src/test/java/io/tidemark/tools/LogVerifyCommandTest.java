@@ -575,6 +575,28 @@ class LogVerifyCommandTest {
         assertFound("users-0", "a log directory is missing", LogVerifyCommandTest::deleteUnchecked);
     }
 
+    @Test
+    void shouldAcceptALogStartThatOnlyTheManifestHas() {
+        Path many = root.resolve("many");
+        LogStore killed = LogStore.open(many, LogStoreConfig.defaults());
+        Log log = killed.openLog(ORDERS, new UUID(1, 1), SMALL);
+        for (int i = 0; i < RECORDS; i++) {
+            append(log, i / 50, i);
+        }
+        log.deleteRecordsBefore(1);
+        for (int i = 0; i < 15; i++) {
+            Log other = killed.openLog(new TopicPartition("others", i), new UUID(2, 2), SMALL);
+            append(other, 0, 0);
+            other.deleteRecordsBefore(1);
+            other.close();
+        }
+        log.deleteRecordsBefore(RECORDS - 1);
+        log.close();
+        killed.abandon();
+        CommandRun run = verify(many);
+        assertEquals(0, run.exitCode(), run.describe());
+    }
+
     private static void deleteUnchecked(Path directory) {
         try {
             deleteAll(directory);

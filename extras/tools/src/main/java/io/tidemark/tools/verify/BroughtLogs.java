@@ -9,8 +9,13 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** A log that was restored or moved into a closed data directory is described by its manifest until it is opened. */
+/**
+ * A log that was restored or moved into a closed data directory is described by its manifest until it is opened. So is
+ * the start of a log that was not closed, if its log store has many log starts.
+ */
 final class BroughtLogs {
+    private static final int MANY_LOG_STARTS = 16;
+
     private BroughtLogs() {}
 
     /** Returns the state with the entries of such logs replaced. */
@@ -43,6 +48,32 @@ final class BroughtLogs {
         }
         return new DirectoryState(
                 state.isClean(), state.isOurs(), running, sizes, points, state.highWatermarks(), starts);
+    }
+
+    /** Returns the state with the log starts that the manifests have and the checkpoint still lacks. */
+    static DirectoryState withLateStarts(DirectoryState state, Path directory) throws IOException {
+        Map<String, SmallFiles.Line> store = valuesOf(directory.resolve(DirectoryState.STATE));
+        if (state.logStarts().size() < MANY_LOG_STARTS || !store.containsKey("manifestsSince")) {
+            return state;
+        }
+        Map<String, Long> starts = new HashMap<>(state.logStarts());
+        for (Path log : PartitionCheck.entriesOf(directory)) {
+            String name = String.valueOf(log.getFileName());
+            Map<String, SmallFiles.Line> manifest = valuesOf(log.resolve("tidemark.bounds"));
+            if (!state.stopOf(name).isClean()
+                    && manifest.containsKey("run")
+                    && number(manifest, "run") >= number(store, "manifestsSince")) {
+                starts.merge(name, number(manifest, "logStartOffset"), Math::max);
+            }
+        }
+        return new DirectoryState(
+                state.isClean(),
+                state.isOurs(),
+                state.unrecovered(),
+                state.closedSizes(),
+                state.recoveryPoints(),
+                state.highWatermarks(),
+                starts);
     }
 
     private static Map<String, SmallFiles.Line> valuesOf(Path file) throws IOException {

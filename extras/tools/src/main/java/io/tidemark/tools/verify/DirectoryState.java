@@ -68,7 +68,7 @@ record DirectoryState(
                 recoveryPoints,
                 reader.offsets(HIGH_WATERMARKS, false),
                 logStarts);
-        return BroughtLogs.applyTo(state, directory);
+        return BroughtLogs.applyTo(BroughtLogs.withLateStarts(state, directory), directory);
     }
 
     /** Checks the positions of a named log, which are in its own directory. */
