@@ -17,8 +17,7 @@ public final class Job {
     final Task task;
     final JobQueue queue;
     long dueNs;
-    /** The place in the queue, or -1. */
-    int index = -1;
+    boolean isQueued;
 
     @Nullable
     Thread runner;

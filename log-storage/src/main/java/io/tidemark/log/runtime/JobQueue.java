@@ -1,11 +1,10 @@
 package io.tidemark.log.runtime;
 
-import java.util.Arrays;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.Comparator;
+import java.util.PriorityQueue;
 
 /**
- * The jobs of one disk and kind, in a binary heap by deadline. One thread serves them, and more only while that one is
+ * The jobs of one disk and kind, by deadline. One thread serves them, and more only while that one is
  * blocked or far behind. Urgent jobs each get a thread at once. Only {@link #register} allocates. The scheduler's lock
  * guards it.
  */
@@ -19,10 +18,12 @@ final class JobQueue {
     /** Another thread helps with a job that is this late. */
     private static final long LATE_NS = 250_000_000;
 
+    private static final Comparator<Job> BY_DEADLINE = Comparator.comparingLong(job -> job.dueNs);
+
     final Object key;
     private final boolean isUrgent;
-    private @Nullable Job[] heap = new Job[2];
-    private int size;
+    private PriorityQueue<Job> queued = new PriorityQueue<>(1, BY_DEADLINE);
+    private int capacity = 1;
     private int registered;
     private int running;
     private long startedNs;
@@ -32,9 +33,13 @@ final class JobQueue {
         this.isUrgent = isUrgent;
     }
 
+    /** Makes room for one more job, so that the queue never grows when a job is offered. */
     void register() {
-        if (registered == heap.length) {
-            heap = Arrays.copyOf(heap, 2 * registered);
+        if (registered == capacity) {
+            final PriorityQueue<Job> larger = new PriorityQueue<>(2 * capacity, BY_DEADLINE);
+            larger.addAll(queued);
+            queued = larger;
+            capacity *= 2;
         }
         registered++;
     }
@@ -46,10 +51,10 @@ final class JobQueue {
 
     /** Returns when the first job may start, or {@link Job#NEVER}. */
     long startNs() {
-        if (size == 0) {
+        if (queued.isEmpty()) {
             return Job.NEVER;
         }
-        final long dueNs = at(0).dueNs;
+        final long dueNs = queued.element().dueNs;
         if (running >= (isUrgent ? URGENT_RUNNING_MAX : RUNNING_MAX)) {
             return key.equals(Scheduler.CALLBACKS) ? Math.max(dueNs, startedNs + BLOCKED_NS) : Job.NEVER;
         }
@@ -57,7 +62,7 @@ final class JobQueue {
     }
 
     Job start(long nowNs) {
-        final Job job = at(0);
+        final Job job = queued.element();
         remove(job);
         running++;
         startedNs = nowNs;
@@ -70,45 +75,18 @@ final class JobQueue {
 
     /** Queues a job, unless it is queued for an earlier time. */
     void offer(Job job, long dueNs) {
-        if (job.index < 0 || dueNs < job.dueNs) {
+        if (!job.isQueued || dueNs < job.dueNs) {
+            remove(job);
             job.dueNs = dueNs;
-            siftUp(job, job.index < 0 ? size++ : job.index);
+            queued.add(job);
+            job.isQueued = true;
         }
     }
 
     void remove(Job job) {
-        int hole = job.index;
-        if (hole < 0) {
-            return;
+        if (job.isQueued) {
+            queued.remove(job);
+            job.isQueued = false;
         }
-        final Job last = at(--size);
-        heap[size] = null;
-        if (hole < size) {
-            for (int child = 2 * hole + 1; child < size; child = 2 * hole + 1) {
-                child += child + 1 < size && at(child + 1).dueNs < at(child).dueNs ? 1 : 0;
-                put(at(child), hole);
-                hole = child;
-            }
-            siftUp(last, hole);
-        }
-        job.index = -1;
-    }
-
-    private void siftUp(Job job, int from) {
-        int hole = from;
-        while (hole > 0 && at((hole - 1) / 2).dueNs > job.dueNs) {
-            put(at((hole - 1) / 2), hole);
-            hole = (hole - 1) / 2;
-        }
-        put(job, hole);
-    }
-
-    private void put(Job job, int index) {
-        heap[index] = job;
-        job.index = index;
-    }
-
-    private Job at(int index) {
-        return Objects.requireNonNull(heap[index]);
     }
 }

@@ -213,7 +213,7 @@ public final class Scheduler {
             job.standIn.queue.remove(job.standIn);
         }
         if (principal != null) {
-            if (principal.runner != null || principal.index >= 0) {
+            if (principal.runner != null || principal.isQueued) {
                 job.queue.offer(job, Math.max(nowNs + delayNs, principal.dueNs + JobQueue.BLOCKED_NS));
             }
         } else if (job.mustRepeat || delayNs != Job.NEVER) {

@@ -1,6 +1,8 @@
 package io.tidemark.log.thread;
 
 import java.time.Duration;
+import java.util.LinkedList;
+import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -20,9 +22,11 @@ public final class Workers implements Executor {
 
     // Guarded by the lock.
     private final Worker[] workers;
-    private @Nullable Node head;
-    private @Nullable Node tail;
-    private int queued;
+
+    /** Unlike an {@code ArrayDeque}, it is unchanged if it runs out of memory. */
+    @SuppressWarnings("JdkObsolete")
+    private final Queue<Runnable> tasks = new LinkedList<>();
+
     private int waiting;
     private boolean isShutDown;
 
@@ -47,22 +51,15 @@ public final class Workers implements Executor {
     /** Queues a task. If this throws, for example because no thread can be started, the task will not run. */
     @Override
     public void execute(Runnable task) {
-        final Node node = new Node(task);
         synchronized (lock) {
             if (isShutDown) {
                 throw new RejectedExecutionException("the pool is shut down");
             }
-            if (queued >= waiting) {
+            if (tasks.size() >= waiting) {
                 startThread();
             }
             lock.notify();
-            if (tail == null) {
-                head = node;
-            } else {
-                tail.next = node;
-            }
-            tail = node;
-            queued++;
+            tasks.add(task);
         }
     }
 
@@ -91,17 +88,6 @@ public final class Workers implements Executor {
     public @Nullable Thread thread(int index) {
         synchronized (lock) {
             return workers[index].thread;
-        }
-    }
-
-    private static final class Node {
-        final Runnable task;
-
-        @Nullable
-        Node next;
-
-        Node(Runnable task) {
-            this.task = task;
         }
     }
 
@@ -143,20 +129,11 @@ public final class Workers implements Executor {
         private @Nullable Runnable take() {
             synchronized (lock) {
                 boolean mayWait = true;
-                while (head == null && !isShutDown && mayWait) {
+                while (tasks.isEmpty() && !isShutDown && mayWait) {
                     mayWait = !awaitTask() || idleMs == 0;
                 }
-                final Node node = head;
-                if (node == null) {
-                    isRunning = false;
-                    return null;
-                }
-                head = node.next;
-                if (head == null) {
-                    tail = null;
-                }
-                queued--;
-                return node.task;
+                isRunning = !tasks.isEmpty();
+                return tasks.poll();
             }
         }
 
