@@ -13,34 +13,23 @@ public final class Turns {
     /** Those that have or want a turn, oldest first. */
     private final List<Ticket> tickets = new ArrayList<>();
 
+    /** The disks that have a turn. Sized, so that passing a turn on allocates nothing. */
+    private final List<Object> disks = new ArrayList<>(GRANTED_MAX);
+
     /** Returns a ticket that calls back, under the lock, when its turn comes. */
     public Ticket newTicket(Object disk, Runnable onGranted) {
         return new Ticket(disk, onGranted);
     }
 
     private void grant() {
-        int granted = 0;
-        for (int i = 0; i < tickets.size(); i++) {
-            granted += tickets.get(i).isGranted ? 1 : 0;
-        }
-        for (int i = 0; i < tickets.size() && granted < GRANTED_MAX; i++) {
+        for (int i = 0; i < tickets.size() && disks.size() < GRANTED_MAX; i++) {
             final Ticket ticket = tickets.get(i);
-            if (!isInUse(ticket.disk)) {
-                granted++;
+            if (!disks.contains(ticket.disk)) {
+                disks.add(ticket.disk);
                 ticket.isGranted = true;
-                notifyAll();
                 ticket.onGranted.run();
             }
         }
-    }
-
-    private boolean isInUse(Object disk) {
-        for (int i = 0; i < tickets.size(); i++) {
-            if (tickets.get(i).isGranted && tickets.get(i).disk.equals(disk)) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** One claim to a turn at a time. Reusable. */
@@ -71,27 +60,13 @@ public final class Turns {
             }
         }
 
-        /** Waits for a turn. Keeps the interrupt flag. */
-        public void await() {
-            boolean isInterrupted = false;
-            synchronized (Turns.this) {
-                while (!ask()) {
-                    try {
-                        Turns.this.wait();
-                    } catch (final InterruptedException e) {
-                        isInterrupted = true;
-                    }
-                }
-            }
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-
         /** Ends the turn, or the wait for it. */
         public void release() {
             if (isQueued) {
                 synchronized (Turns.this) {
+                    if (isGranted) {
+                        disks.remove(disk);
+                    }
                     tickets.remove(this);
                     isQueued = false;
                     isGranted = false;

@@ -26,8 +26,8 @@ public final class StoreCleaner {
     private final long memoryBytes;
     private final long intervalMs;
     private final BooleanSupplier mayBegin = this::askForTurn;
-    /** Null while the store has no threads from a runtime. The caller of its cycles might never end a turn. */
-    private volatile Turns.@Nullable Ticket ticket;
+    /** A store without a runtime's threads competes with no other. The caller of its cycles might never end a turn. */
+    private volatile Turns.Ticket ticket = new Turns().newTicket(StoreCleaner.class, () -> {});
 
     private boolean isWaiting;
     private long checkAtMs = Long.MIN_VALUE;
@@ -48,21 +48,8 @@ public final class StoreCleaner {
     }
 
     private boolean askForTurn() {
-        final Turns.Ticket own = ticket;
-        isWaiting = own != null && !own.ask();
+        isWaiting = !ticket.ask();
         return !isWaiting;
-    }
-
-    private boolean hasTurn() {
-        final Turns.Ticket own = ticket;
-        return own != null && own.isGranted();
-    }
-
-    private void endTurn() {
-        final Turns.Ticket own = ticket;
-        if (own != null) {
-            own.release();
-        }
     }
 
     /** Makes the next run look for a pass that is due. */
@@ -74,7 +61,7 @@ public final class StoreCleaner {
     public synchronized int run(List<OpenLog> logs, long nowMs) {
         final Running current = running;
         if (current == null) {
-            if (nowMs < checkAtMs && !hasTurn()) {
+            if (nowMs < checkAtMs && !ticket.isGranted()) {
                 return 0;
             }
             isWaiting = false;
@@ -82,7 +69,7 @@ public final class StoreCleaner {
                 return beginNext(logs, nowMs);
             } finally {
                 if (running == null && !isWaiting) {
-                    endTurn();
+                    ticket.release();
                 }
             }
         }
@@ -181,7 +168,7 @@ public final class StoreCleaner {
                 current.pass.release(deletesCopy);
             }
         } finally {
-            endTurn();
+            ticket.release();
         }
     }
 }

@@ -10,6 +10,7 @@ import io.tidemark.log.runtime.Turns;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.state.StoreClock;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -117,11 +118,12 @@ public final class StoreCycles {
 
     /** Compacts a log on the calling thread, excluding other maintenance. */
     public void compact(OpenLog log) {
-        final Turns.Ticket turn = background.turns().newTicket(background.disk().get(), () -> {});
+        final Semaphore granted = new Semaphore(0);
+        final Turns.Ticket turn = background.turns().newTicket(background.disk().get(), granted::release);
         try {
             // Not under the lock, or the threads of the pass that has the turn could all be waiting for it.
-            if (log.owners().context().isStandalone()) {
-                turn.await();
+            if (log.owners().context().isStandalone() && !turn.ask()) {
+                granted.acquireUninterruptibly();
             }
             synchronized (this) {
                 requireOpen();
