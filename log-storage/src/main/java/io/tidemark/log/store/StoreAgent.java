@@ -90,8 +90,7 @@ public final class StoreAgent {
 
     /** Begins the cycles. The caller holds the store's maintenance lock. */
     public void start() {
-        maintenance.flusher().flushEachOn(flushes);
-        maintenance.watch(this::onChange);
+        maintenance.watch(flushes, this::onChange);
     }
 
     /** Runs a cycle at once. */

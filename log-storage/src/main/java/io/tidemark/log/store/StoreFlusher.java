@@ -79,14 +79,11 @@ public final class StoreFlusher {
             final OpenLog log = logs.get(i);
             if (log.flusher().claimScheduled(nowMs)) {
                 started++;
-                boolean isStarted = false;
                 try {
                     execute(parallel, () -> flushScheduled(log));
-                    isStarted = true;
-                } finally {
-                    if (!isStarted) {
-                        log.flusher().releaseScheduled();
-                    }
+                } catch (final RuntimeException | Error e) {
+                    log.flusher().releaseScheduled();
+                    throw e;
                 }
             }
         }
@@ -221,14 +218,11 @@ public final class StoreFlusher {
             }
         };
         isInFlight = true;
-        boolean isAccepted = false;
         try {
             execute(executor, task);
-            isAccepted = true;
-        } finally {
-            if (!isAccepted) {
-                isInFlight = false;
-            }
+        } catch (final RuntimeException | Error e) {
+            isInFlight = false;
+            throw e;
         }
     }
 }

@@ -70,10 +70,6 @@ public final class StoreMaintenance {
         flusher.flushOn(executor);
     }
 
-    StoreFlusher flusher() {
-        return flusher;
-    }
-
     /** Starts the flushes that are due, in place of a cycle that is late. Thread-safe. */
     void startFlushes(List<OpenLog> all) {
         if (!context.ownership().hasEnded()) {
@@ -91,8 +87,9 @@ public final class StoreMaintenance {
         return directory;
     }
 
-    /** Calls a listener when a log changes. The caller holds the maintenance lock. */
-    void watch(Runnable onChange) {
+    /** Runs each flush as a job, and calls a listener when a log changes. The caller holds the maintenance lock. */
+    void watch(Executor flushes, Runnable onChange) {
+        flusher.flushEachOn(flushes);
         changed.watch(onChange);
         checkpointsFromMs = clock().nowMs() + FIRST_CHECKPOINT_MS;
     }
