@@ -2,6 +2,7 @@ package io.tidemark.log.compaction;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TransactionMarker;
+import io.tidemark.log.TransactionSpans.Outcome;
 import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.format.RecordFields;
@@ -19,13 +20,6 @@ public final class RecordFilter {
         /** Replace it with the selected records, which may be none. */
         REWRITE,
         REMOVE
-    }
-
-    /** The state of a transaction. */
-    public enum Outcome {
-        COMMITTED,
-        ABORTED,
-        OPEN
     }
 
     private static final int RECORD_BYTES_MIN = 8;

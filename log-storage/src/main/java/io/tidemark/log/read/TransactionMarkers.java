@@ -3,7 +3,7 @@ package io.tidemark.log.read;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TransactionSpans;
-import io.tidemark.log.compaction.RecordFilter.Outcome;
+import io.tidemark.log.TransactionSpans.Outcome;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
@@ -46,7 +46,7 @@ public final class TransactionMarkers {
         return markersAppended.get();
     }
 
-    /** A control batch, or one without records, counts as committed. */
+    /** A control batch, or one without records, counts as committed. Never returns {@code UNMARKED}. */
     public synchronized Outcome outcome(Source log, long generation, RecordBatch batch) {
         if (batch.recordCount() == 0 || batch.isControl()) {
             return Outcome.COMMITTED;
@@ -64,22 +64,20 @@ public final class TransactionMarkers {
             }
             spans.add(batch);
             span = spans.size() - 1;
-        } else if (spans.outcome(span) == TransactionSpans.Outcome.OPEN && spans.size() >= trimAt) {
+        } else if (spans.outcome(span) == Outcome.OPEN && spans.size() >= trimAt) {
             final TransactionSpans all = spans;
             spans = all.copy(SPANS_MAX, each -> all.end(each) > offset);
             span = spans.find(batch.producerId(), offset);
             trimAt = spans.size() + Math.max(1, Math.min(spans.size(), SPANS_MAX / 8));
         }
-        if (spans.outcome(span) == TransactionSpans.Outcome.OPEN) {
+        if (spans.outcome(span) == Outcome.OPEN) {
             scanToMarker(log, span);
         }
-        return switch (spans.outcome(span)) {
-            case OPEN -> Outcome.OPEN;
-            case COMMITTED -> Outcome.COMMITTED;
-            case ABORTED -> Outcome.ABORTED;
-            // If the missing marker's transaction ended before this batch, the batch belongs to the next one.
-            case UNMARKED -> offset < spans.end(span) ? Outcome.ABORTED : outcome(log, generation, batch);
-        };
+        if (spans.outcome(span) != Outcome.UNMARKED) {
+            return spans.outcome(span);
+        }
+        // If the missing marker's transaction ended before this batch, the batch belongs to the next one.
+        return offset < spans.end(span) ? Outcome.ABORTED : outcome(log, generation, batch);
     }
 
     private void scanToMarker(Source log, int span) {
@@ -90,11 +88,11 @@ public final class TransactionMarkers {
                     spans.add(batch);
                 }
                 scannedBytes += batch.sizeInBytes();
-                return scannedBytes >= SCAN_BYTES_MIN && spans.outcome(span) != TransactionSpans.Outcome.OPEN;
+                return scannedBytes >= SCAN_BYTES_MIN && spans.outcome(span) != Outcome.OPEN;
             });
         } catch (final StorageException e) {
             // The reader reports corruption after the marker when it gets there.
-            if (spans.outcome(span) == TransactionSpans.Outcome.OPEN) {
+            if (spans.outcome(span) == Outcome.OPEN) {
                 throw e;
             }
         }

@@ -9,4 +9,12 @@ package io.tidemark.log.retention;
 public record RetentionRules(long ageMaxMs, long bytesMax) {
     /** Nothing is deleted, whatever its age and size. */
     public static final RetentionRules KEEP_ALL = new RetentionRules(Long.MAX_VALUE, Long.MAX_VALUE);
+
+    /**
+     * Returns what each topic with unlimited retention may keep of a store's size limit. All undeletable logs together
+     * get one share.
+     */
+    public static long shareOf(long storeBytesMax, int unlimitedTopics) {
+        return storeBytesMax / (unlimitedTopics + 1);
+    }
 }

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 /**
  * Selects the segments that a store deletes for its size limit. Logs with limited retention lose their oldest segments
  * first. Topics with unlimited retention lose segments only if they and the undeletable logs alone exceed the limit:
- * the largest topic first, and none that is within its {@linkplain #shareOf share}.
+ * the largest topic first, and none that is within its {@linkplain RetentionRules#shareOf share}.
  */
 public final class SizeLimitPolicy {
     /** The part of the limit that active segments may use while deletion cannot make enough room. */
@@ -39,11 +39,6 @@ public final class SizeLimitPolicy {
         final boolean fits = policy.dropLimited(remainingBytes(logs, policy.decisions) - bytesMax);
         policy.rollLarge(bytesMax / (fits || unlimitedBytes == 0 ? 2 : CROWDED_PART));
         return policy.decisions;
-    }
-
-    /** Returns what each topic with unlimited retention may keep. All undeletable logs together get one share. */
-    public static long shareOf(long bytesMax, int unlimitedTopics) {
-        return bytesMax / (unlimitedTopics + 1);
     }
 
     public static long remainingBytes(List<LogFacts> logs, List<RetentionDecision> decisions) {
@@ -125,7 +120,7 @@ public final class SizeLimitPolicy {
         }
         final long before =
                 topics.values().stream().mapToLong(topic -> topic.bytes).sum();
-        final long share = shareOf(bytesMax, topics.size());
+        final long share = RetentionRules.shareOf(bytesMax, topics.size());
         final PriorityQueue<Pool> largest = new PriorityQueue<>(Comparator.comparingLong(topic -> -topic.bytes));
         largest.addAll(topics.values());
         // Bytes that the largest topic cannot give up yet are not taken from the others.

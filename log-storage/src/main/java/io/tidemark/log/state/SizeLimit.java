@@ -5,7 +5,6 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.retention.RetentionRules;
-import io.tidemark.log.retention.SizeLimitPolicy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -136,7 +135,7 @@ public final class SizeLimit {
             }
         }
         for (final long topicBytes : unlimited.values()) {
-            bytes += Math.min(topicBytes, SizeLimitPolicy.shareOf(bytesMax, unlimited.size()));
+            bytes += Math.min(topicBytes, RetentionRules.shareOf(bytesMax, unlimited.size()));
         }
         keptBytes = bytes + pending;
         isUpperBound = pending > 0;
