@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -60,7 +61,8 @@ class StoreGrowthTest {
     }
 
     private long checkpointedStart() throws IOException {
-        return SealedOffsets.logStarts(fileSystem, directory).readKafkaFile().getOrDefault(LAST, 0L);
+        final SealedOffsets starts = SealedOffsets.logStarts(fileSystem, directory);
+        return Objects.requireNonNull(starts.readKafkaFile()).getOrDefault(LAST, 0L);
     }
 
     @ParameterizedTest

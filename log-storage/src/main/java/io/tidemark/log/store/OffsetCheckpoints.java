@@ -25,7 +25,7 @@ import org.agrona.concurrent.NanoClock;
 
 /**
  * The recovery point, high watermark and log start checkpoints of a data directory. Thread-safe: files are replaced
- * whole under the monitor, to avoid lost updates. An offset is lowered on disk before it is lowered in memory.
+ * whole under the monitor, to avoid lost updates. See {@link OffsetTable} for how a file may differ.
  */
 public final class OffsetCheckpoints {
     /** With this pause, the bytes per second that removals of logs write do not grow with the store. */
