@@ -10,7 +10,6 @@ import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
 import io.tidemark.log.checkpoint.LowerBounds;
-import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.RecoveredMarker;
 import io.tidemark.log.checkpoint.StoreFiles;
