@@ -7,7 +7,7 @@ import io.tidemark.log.io.DirectoryObjectStore;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.memory.Buffers;
-import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.segment.RetentionRules;
 import io.tidemark.log.upload.BatchInput;
 import io.tidemark.log.upload.Claim;
 import io.tidemark.log.upload.Entry;

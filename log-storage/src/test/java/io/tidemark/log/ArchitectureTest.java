@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -24,6 +25,9 @@ import org.agrona.concurrent.SystemNanoClock;
 @AnalyzeClasses(packages = "io.tidemark.log", importOptions = ImportOption.DoNotIncludeTests.class)
 @ArchTag("slow")
 class ArchitectureTest {
+    private static final String RETENTION_DECISIONS =
+            ".*[.]((Retention|SizeLimit|Roll)Policy|Retention(Rules|Decision)|LogFacts|WallClockHistory)([$].*)?";
+
     @ArchTest
     static final ArchRule DEPENDS_ON_NO_OTHER_MODULE = classes()
             .that()
@@ -84,15 +88,11 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule RETENTION_IS_PURE = classes()
             .that()
-            .resideInAPackage("io.tidemark.log.retention..")
+            .haveNameMatching(RETENTION_DECISIONS)
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage(
-                            "io.tidemark.log.retention..",
-                            "java.lang",
-                            "java.util",
-                            "java.util.function",
-                            "java.util.stream",
-                            "org.jspecify..")
+                            "java.lang", "java.util", "java.util.function", "java.util.stream", "org.jspecify..")
+                    .or(nameMatching(RETENTION_DECISIONS))
                     .and(not(belongToAnyOf(
                             System.class,
                             Thread.class,

@@ -55,7 +55,7 @@ class StructureTest {
             "checkpoint",
             "segment",
             "layout",
-            "values io format codec retention thread",
+            "values io format codec thread",
             "memory");
 
     /** The other classes of the API package are values. */

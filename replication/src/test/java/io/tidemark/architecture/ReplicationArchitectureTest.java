@@ -237,8 +237,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.log.store..",
                     "io.tidemark.log.segment..",
                     "io.tidemark.log.format..",
-                    "io.tidemark.log.recovery..",
-                    "io.tidemark.log.retention..");
+                    "io.tidemark.log.recovery..");
 
     /**
      * {@code broker} opens the coordination client and ControlPlane hands it to its parts. Migration tools and a

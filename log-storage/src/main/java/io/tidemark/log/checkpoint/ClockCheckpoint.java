@@ -1,7 +1,5 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.retention.WallClockHistory;
-
 /**
  * A persisted reading of the store clock.
  *

@@ -1,7 +1,6 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.LogFeature;
-import io.tidemark.log.retention.WallClockHistory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,7 @@
 /**
- * Removes records from an open log, by retention and compaction, and stores the settings that decide which.
+ * Removes records from one open log, by retention and compaction, and stores the settings that decide which. Start at
+ * {@code LogRetention} or {@code LogCleaner}. The policies decide from {@code LogFacts}, without files, clocks or
+ * threads. The package {@code store} decides when each log has its turn.
  *
  * <p>Internal: not part of the API.
  */

@@ -1,7 +1,7 @@
 package io.tidemark.log.state;
 
 import io.tidemark.log.checkpoint.ClockCheckpoint;
-import io.tidemark.log.retention.WallClockHistory;
+import io.tidemark.log.checkpoint.WallClockHistory;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 

@@ -1,8 +1,8 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.clean.LogCleaner;
+import io.tidemark.log.clean.LogFacts;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.retention.LogFacts;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;

@@ -1,6 +1,6 @@
 package io.tidemark.log.upload;
 
-import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.segment.RetentionRules;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;

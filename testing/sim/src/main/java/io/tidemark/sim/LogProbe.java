@@ -1,8 +1,8 @@
 package io.tidemark.sim;
 
 import io.tidemark.log.Log;
+import io.tidemark.log.clean.LogFacts;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.retention.LogFacts;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 

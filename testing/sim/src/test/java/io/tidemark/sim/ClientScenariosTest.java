@@ -4,7 +4,7 @@ import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
-import io.tidemark.log.retention.LogFacts;
+import io.tidemark.log.clean.LogFacts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;

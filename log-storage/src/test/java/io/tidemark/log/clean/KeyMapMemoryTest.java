@@ -1,4 +1,4 @@
-package io.tidemark.log.compaction;
+package io.tidemark.log.clean;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

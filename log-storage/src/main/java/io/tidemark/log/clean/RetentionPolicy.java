@@ -1,4 +1,6 @@
-package io.tidemark.log.retention;
+package io.tidemark.log.clean;
+
+import io.tidemark.log.segment.RetentionRules;
 
 /**
  * Selects the oldest segments to delete by age, size and log start offset. The decision is idempotent and independent

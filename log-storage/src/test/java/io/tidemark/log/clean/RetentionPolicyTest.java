@@ -1,9 +1,10 @@
-package io.tidemark.log.retention;
+package io.tidemark.log.clean;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.segment.RetentionRules;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.tidemark.log.compaction;
+package io.tidemark.log.clean;
 
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,4 +1,4 @@
-package io.tidemark.log.retention;
+package io.tidemark.log.checkpoint;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;

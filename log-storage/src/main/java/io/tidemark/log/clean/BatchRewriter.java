@@ -1,4 +1,4 @@
-package io.tidemark.log.compaction;
+package io.tidemark.log.clean;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
 

@@ -1,4 +1,4 @@
-package io.tidemark.log.retention;
+package io.tidemark.log.checkpoint;
 
 import java.util.Arrays;
 

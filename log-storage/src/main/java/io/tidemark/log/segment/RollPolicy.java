@@ -1,4 +1,4 @@
-package io.tidemark.log.retention;
+package io.tidemark.log.segment;
 
 /**
  * Decides when a segment rolls before it has {@code segmentBytes}. Only whole segments free space, so a segment must be

@@ -1,8 +1,7 @@
-package io.tidemark.log.compaction;
+package io.tidemark.log.clean;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
-import io.tidemark.log.retention.LogFacts;
 import org.jspecify.annotations.Nullable;
 
 /** Decides when to compact a log and which segments to merge. Uses no files or clocks. */

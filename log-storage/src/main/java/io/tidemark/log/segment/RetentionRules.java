@@ -1,4 +1,4 @@
-package io.tidemark.log.retention;
+package io.tidemark.log.segment;
 
 /**
  * The retention limits of a log.

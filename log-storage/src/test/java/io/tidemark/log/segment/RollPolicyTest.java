@@ -1,4 +1,4 @@
-package io.tidemark.log.retention;
+package io.tidemark.log.segment;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

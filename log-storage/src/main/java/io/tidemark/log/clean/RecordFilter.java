@@ -1,4 +1,4 @@
-package io.tidemark.log.compaction;
+package io.tidemark.log.clean;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TransactionMarker;
