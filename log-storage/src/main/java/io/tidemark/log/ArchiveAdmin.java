@@ -1,16 +1,16 @@
 package io.tidemark.log;
 
-import io.tidemark.log.core.LogArchive;
+import io.tidemark.log.archive.Detachment;
+import io.tidemark.log.archive.LogArchive;
+import io.tidemark.log.archive.upload.Reclaim;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.state.LogSegments;
-import io.tidemark.log.store.Detachment;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
-import io.tidemark.log.upload.Reclaim;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -138,8 +138,7 @@ public final class ArchiveAdmin {
     private ArchiveChange run(LogStore store, Step step) {
         final OpenLog log = store.openIdle(partition, config);
         try {
-            final LogArchive archive = log.archive();
-            if (archive == null) {
+            if (!(log.archive() instanceof LogArchive archive)) {
                 throw noArchive();
             }
             return step.run(store, log, archive);

@@ -2,8 +2,8 @@ package io.tidemark.log;
 
 import io.tidemark.log.backup.Backups;
 import io.tidemark.log.clean.LogRetention;
+import io.tidemark.log.core.Archive;
 import io.tidemark.log.core.DurableFutures;
-import io.tidemark.log.core.LogArchive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.core.WaitingAppends;
 import io.tidemark.log.format.BatchDescriptor;
@@ -609,7 +609,7 @@ public final class Log implements AutoCloseable {
             uploadForCompaction();
         }
         store.cycles().compact(core);
-        Optional.ofNullable(core.archive()).ifPresent(LogArchive::wake);
+        Optional.ofNullable(core.archive()).ifPresent(Archive::wake);
         return cleanedOffset();
     }
 
@@ -644,8 +644,8 @@ public final class Log implements AutoCloseable {
         return archive().status();
     }
 
-    private LogArchive archive() {
-        final LogArchive archive = core.archive();
+    private Archive archive() {
+        final Archive archive = core.archive();
         if (archive == null) {
             throw new IllegalStateException(
                     "the log has no archive: log=" + partition() + "; open it with LogConfig.Builder.remote");

@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import io.tidemark.log.core.ArchiveThreads;
+import io.tidemark.log.archive.ArchiveThreads;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.runtime.Scheduler;
 import io.tidemark.log.runtime.Turns;

@@ -1,7 +1,8 @@
 package io.tidemark.log;
 
+import io.tidemark.log.archive.LogArchive;
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
-import io.tidemark.log.core.LogArchive;
+import io.tidemark.log.core.Archive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
@@ -673,7 +674,7 @@ public final class LogStore implements AutoCloseable {
         final OpenLog log = logs.get(tp);
         if (log != null) {
             log.storedSettings().reconfigure(config);
-            Optional.ofNullable(log.archive()).ifPresent(LogArchive::wake);
+            Optional.ofNullable(log.archive()).ifPresent(Archive::wake);
             listeners.sizeLimit().invalidate();
         }
     }
@@ -879,7 +880,7 @@ public final class LogStore implements AutoCloseable {
 
     private void closeAll() {
         cleaner.stop(true);
-        LogArchive.finish(logs.all());
+        LogArchive.finish(logs.all().stream().map(OpenLog::archive).toList());
         StorageException problem = null;
         for (final OpenLog log : logs.all()) {
             try {

@@ -1,5 +1,11 @@
 package io.tidemark.log;
 
+import io.tidemark.log.archive.remote.RemoteAccess;
+import io.tidemark.log.archive.upload.Audit;
+import io.tidemark.log.archive.upload.DamagedObjectException;
+import io.tidemark.log.archive.upload.Manifest;
+import io.tidemark.log.archive.upload.OffsetRanges;
+import io.tidemark.log.archive.upload.RestorePoint;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.integrity.Findings;
@@ -7,15 +13,9 @@ import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.remote.RemoteAccess;
 import io.tidemark.log.store.ArchiveOpening;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
-import io.tidemark.log.upload.Audit;
-import io.tidemark.log.upload.DamagedObjectException;
-import io.tidemark.log.upload.Manifest;
-import io.tidemark.log.upload.OffsetRanges;
-import io.tidemark.log.upload.RestorePoint;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;

@@ -75,7 +75,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule UPLOAD_IS_PURE = noClasses()
             .that()
-            .resideInAPackage("io.tidemark.log.upload")
+            .resideInAPackage("io.tidemark.log.archive.upload")
             .should()
             .dependOnClassesThat(resideInAnyPackage(
                             "java.util.concurrent..",

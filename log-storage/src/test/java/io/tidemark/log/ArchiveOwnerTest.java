@@ -20,16 +20,16 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.log.archive.remote.Home;
+import io.tidemark.log.archive.remote.RemoteFile;
+import io.tidemark.log.archive.upload.Claim;
+import io.tidemark.log.archive.upload.Manifest;
+import io.tidemark.log.archive.upload.Standing;
 import io.tidemark.log.io.DirectoryObjectStore;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryObjectStore;
-import io.tidemark.log.remote.Home;
-import io.tidemark.log.remote.RemoteFile;
-import io.tidemark.log.upload.Claim;
-import io.tidemark.log.upload.Manifest;
-import io.tidemark.log.upload.Standing;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -215,9 +215,7 @@ class ArchiveOwnerTest {
                         path("log/log-0/partition.metadata"), PosixFilePermissions.fromString("rw-rw-r--"));
             case "inodes" -> changeHome("log", home -> new Home(1, 2, home.changedMs(), home.path(), false));
             case "host" ->
-                changeHome(
-                        "log",
-                        home -> new Home(1, 2, 3, path("log/log-0").toString(), true));
+                changeHome("log", home -> new Home(1, 2, 3, path("log/log-0").toString(), true));
             default -> {}
         }
         assertOwner("log", store, 100);

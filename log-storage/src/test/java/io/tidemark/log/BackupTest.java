@@ -1,18 +1,17 @@
 package io.tidemark.log;
 
-import org.junit.jupiter.params.provider.CsvSource;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.archive.remote.Home;
+import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.backup.Backups;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.log.remote.Home;
-import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.watchdog.MemoryDisk;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
@@ -36,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a backup holds, which targets it rejects, and that the advice of each error leads to a working log. */

@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -42,6 +43,7 @@ class StructureTest {
             "handles",
             "backup",
             "store",
+            "archive",
             "core",
             "clean",
             "write tail",
@@ -49,9 +51,9 @@ class StructureTest {
             "state",
             "readonly",
             "origin",
-            "recovery compaction integrity runtime",
-            "remote",
-            "upload",
+            "recovery integrity runtime",
+            "archive.remote",
+            "archive.upload",
             "checkpoint",
             "segment",
             "layout",
@@ -124,7 +126,7 @@ class StructureTest {
 
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES_WITHIN_A_LAYER =
-            slices().matching("io.tidemark.log.(*)..").should().beFreeOfCycles();
+            slices().matching("io.tidemark.log.(**)").should().beFreeOfCycles();
 
     /** The failure is public because a thread without stack cannot call a method. */
     @ArchTest
@@ -148,6 +150,16 @@ class StructureTest {
             .haveNameNotMatching(".*[.](OpenLog|LogCleaner)")
             .should()
             .haveRawType(LogOwners.class);
+
+    @ArchTest
+    static final ArchRule ONLY_THE_API_AND_ONE_FACTORY_KNOW_THE_UPLOADER = noClasses()
+            .that()
+            .resideOutsideOfPackages("io.tidemark.log", "io.tidemark.log.archive")
+            .and()
+            .haveNameNotMatching(".*[.]ArchiveOpening.*")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("io.tidemark.log.archive");
 
     @ArchTest
     static void shouldUseOnlyLowerLayers(JavaClasses classes) {
@@ -179,7 +191,7 @@ class StructureTest {
     private static int layerOf(String className) {
         final String name = className.substring(ROOT.length());
         final String part = name.contains(".")
-                ? name.substring(0, name.indexOf('.'))
+                ? name.substring(0, name.startsWith("archive.") ? name.lastIndexOf('.') : name.indexOf('.'))
                 : HANDLES.contains(name) ? "handles" : "values";
         for (int i = 0; i < LAYERS.size(); i++) {
             if (List.of(LAYERS.get(i).split(" ")).contains(part)) {

@@ -1,6 +1,5 @@
 package io.tidemark.log.backup;
 
-import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.BackupReport;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.LogFeature;
@@ -15,6 +14,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.StoreFeatures;
 import java.io.IOException;
@@ -142,7 +142,8 @@ public final class Backups {
         return first;
     }
 
-    private BackupReport copy(TopicPartition log, BackupDirectory directory, String sourceId, StoreState state, StoreView store) {
+    private BackupReport copy(
+            TopicPartition log, BackupDirectory directory, String sourceId, StoreState state, StoreView store) {
         final Path path = source.resolve(log.toString());
         try {
             final String metadata = SmallFile.read(fileSystem, LogFile.PARTITION_METADATA.in(path));

@@ -1,10 +1,11 @@
 package io.tidemark.log.backup;
 
-import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.BackupReport;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.archive.remote.Home;
+import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.backup.BackupDirectory.End;
 import io.tidemark.log.backup.SegmentUpdate.Part;
 import io.tidemark.log.checkpoint.LowerBounds;
@@ -17,10 +18,9 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.readonly.LogCapture;
 import io.tidemark.log.readonly.LogCapture.ChangedException;
-import io.tidemark.log.remote.Home;
-import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.log.store.DirectoryLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -133,7 +133,8 @@ final class LogBackup {
         String corruption = null;
         ChangedException change = null;
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
-            final LogCapture log = new LogCapture(fileSystem, source, name, i == 0 ? store : new StoreView(fileSystem, source));
+            final LogCapture log =
+                    new LogCapture(fileSystem, source, name, i == 0 ? store : new StoreView(fileSystem, source));
             final NavigableMap<Long, Part> parts;
             try (log) {
                 log.take(positions);

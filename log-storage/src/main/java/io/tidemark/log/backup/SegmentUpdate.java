@@ -1,6 +1,5 @@
 package io.tidemark.log.backup;
 
-import java.util.OptionalInt;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.backup.BackupDirectory.End;
 import io.tidemark.log.backup.SegmentCopier.Point;
@@ -21,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -211,14 +211,18 @@ final class SegmentUpdate {
      * deleted, compacted or truncated. It compares the last batch that both should have.
      */
     boolean areContinuedBy(LogCapture log, NavigableMap<Long, Part> parts) throws IOException {
-        final long heldEnd = held.isEmpty() ? 0 : held.lastEntry().getValue().end().offset();
+        final long heldEnd =
+                held.isEmpty() ? 0 : held.lastEntry().getValue().end().offset();
         final long keptEnd = Math.min(heldEnd, log.lowestRequestedEndSince(previous.generation()));
         if (parts.lastEntry().getValue().end().offset() < keptEnd) {
             return false;
         }
         final Map.Entry<Long, Part> old = held.lowerEntry(keptEnd);
         final Map.Entry<Long, Part> next = parts.lowerEntry(keptEnd);
-        if (old == null || next == null || keptEnd <= log.startOffset() || !next.getValue().isStaged()) {
+        if (old == null
+                || next == null
+                || keptEnd <= log.startOffset()
+                || !next.getValue().isStaged()) {
             return true;
         }
         final OptionalInt before = checksumBelow(old.getValue(), keptEnd);

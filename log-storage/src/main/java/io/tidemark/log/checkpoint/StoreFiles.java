@@ -1,7 +1,5 @@
 package io.tidemark.log.checkpoint;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.UnsupportedFormatException;
@@ -14,6 +12,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**

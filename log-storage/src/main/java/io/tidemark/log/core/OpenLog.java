@@ -94,7 +94,7 @@ public final class OpenLog implements SizeLimit.Counted {
     private final Object closeLock = new Object();
 
     private final AtomicReference<@Nullable Object> handle = new AtomicReference<>();
-    private volatile @Nullable LogArchive archive;
+    private volatile @Nullable Archive archive;
 
     /** Whether a close has released everything. Guarded by {@code closeLock}. */
     private boolean isReleased;
@@ -140,13 +140,12 @@ public final class OpenLog implements SizeLimit.Counted {
         return Objects.requireNonNull(handle.updateAndGet(known -> known != null ? known : factory.apply(this)));
     }
 
-    /** Gives the log its archive while it opens, and returns that. The log stops it. */
-    public LogArchive adopt(LogArchive opened) {
+    /** Gives the log its archive while it opens. The log stops it. */
+    public void adopt(Archive opened) {
         archive = opened;
-        return opened;
     }
 
-    public @Nullable LogArchive archive() {
+    public @Nullable Archive archive() {
         return archive;
     }
 

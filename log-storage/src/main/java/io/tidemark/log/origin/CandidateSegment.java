@@ -2,9 +2,9 @@ package io.tidemark.log.origin;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.TruncationMarker;
-import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
@@ -32,7 +32,8 @@ final class CandidateSegment {
     private final long nextBase;
     private @Nullable End end;
 
-    CandidateSegment(SegmentDirectory logDir, Path path, long base, long nextBase, boolean mayBeCut) throws IOException {
+    CandidateSegment(SegmentDirectory logDir, Path path, long base, long nextBase, boolean mayBeCut)
+            throws IOException {
         this.logDir = logDir;
         this.path = path;
         this.base = base;

@@ -36,7 +36,8 @@ public record LogOrigin(Kind kind, LowerBounds manifest, Checkpointed store, lon
 
     /** For a new log, a replica, and a log whose open has corrected the data directory. */
     public static LogOrigin original(LowerBounds manifest, Checkpointed store) {
-        return new LogOrigin(Kind.ORIGINAL, manifest, store, Math.max(store.logStart(), manifest.startOwnedAt(store.home())));
+        return new LogOrigin(
+                Kind.ORIGINAL, manifest, store, Math.max(store.logStart(), manifest.startOwnedAt(store.home())));
     }
 
     /** Must be called before anything changes the log's directory. */
@@ -50,8 +51,7 @@ public record LogOrigin(Kind kind, LowerBounds manifest, Checkpointed store, lon
         final Checkpointed store = evidence.store();
         final LowerBounds manifest = evidence.manifest();
         return switch (kind) {
-            case ORIGINAL ->
-                manifest.isTied() ? original(manifest, store) : EarlierReleases.originalOf(evidence);
+            case ORIGINAL -> manifest.isTied() ? original(manifest, store) : EarlierReleases.originalOf(evidence);
             case OUTDATED, FROM_KAFKA -> new LogOrigin(kind, manifest.emptied(), store, store.logStart());
             case MOVED, CLOSED_COPY, LIVE_COPY -> new LogOrigin(kind, manifest, store, manifest.get(Bound.LOG_START));
         };

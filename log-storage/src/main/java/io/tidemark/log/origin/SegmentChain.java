@@ -62,7 +62,8 @@ final class SegmentChain {
         for (final Map.Entry<Long, Path> path : paths.entrySet()) {
             final long next = Objects.requireNonNullElse(paths.higherKey(path.getKey()), Long.MAX_VALUE);
             // The hash covers every segment that a truncation has cut, so a marker above it is of another file.
-            final boolean mayBeCut = !origin.isLive() || path.getKey() < origin.manifest().get(Bound.HASHED_BELOW);
+            final boolean mayBeCut =
+                    !origin.isLive() || path.getKey() < origin.manifest().get(Bound.HASHED_BELOW);
             files.put(path.getKey(), new CandidateSegment(logDir, path.getValue(), path.getKey(), next, mayBeCut));
         }
         return files;
@@ -82,7 +83,8 @@ final class SegmentChain {
         }
         // Stale files can also form the chain from before the latest compaction.
         final SegmentsHash hash = origin.manifest().segmentsHash();
-        for (final long expected : origin.isCopy() && hash.isKnown() ? List.of(hash.current(), hash.previous()) : List.<Long>of()) {
+        for (final long expected :
+                origin.isCopy() && hash.isKnown() ? List.of(hash.current(), hash.previous()) : List.<Long>of()) {
             for (final CandidateSegment first : firsts) {
                 final NavigableMap<Long, CandidateSegment> chain = from(first);
                 if (chain.containsKey(hash.below()) && hashOf(chain.headMap(hash.below())) == expected) {
@@ -98,7 +100,8 @@ final class SegmentChain {
      * too. Only a compaction makes a lower one the newer, but a closed log may also have segments below its start.
      */
     private List<CandidateSegment> firstCandidates() {
-        final long start = Math.max(origin.logStart(), origin.isCopy() ? origin.manifest().get(Bound.LOG_START) : 0);
+        final long start =
+                Math.max(origin.logStart(), origin.isCopy() ? origin.manifest().get(Bound.LOG_START) : 0);
         final long floor = Objects.requireNonNullElse(files.floorKey(start), files.firstKey());
         return new ArrayList<>(files.headMap(floor, true).descendingMap().values());
     }

@@ -1,21 +1,21 @@
 package io.tidemark.log.origin;
 
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import io.tidemark.log.recovery.MergeMarker;
-import io.tidemark.log.checkpoint.FileIdentity;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.checkpoint.FileIdentity;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +55,9 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
             // In the original files, retention deletes the segments below the log start.
             if (before == null && (origin.isCopy() || chain.isClosed())) {
                 final long end = file.liveEnd(true).offset();
-                stale.put(file.base, end <= Math.min(origin.logStart(), chain.current().firstKey()));
+                stale.put(
+                        file.base,
+                        end <= Math.min(origin.logStart(), chain.current().firstKey()));
                 hasChoice |= end > Math.max(origin.logStart(), chain.current().firstKey());
             } else if (before != null && before != file.base && !isBeingMerged(logDir, file.base, before, chain)) {
                 stale.put(file.base, false);
@@ -70,7 +72,8 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
             final long base = Math.max(LogFile.SEGMENT.offsetOf(name), LogFile.SALVAGED.offsetOf(name));
             if (stale.containsKey(base)) {
                 (stale.get(base) ? others : segments).add(file);
-            } else if (isStale(name, stale.keySet(), chain, origin) && !logDir.fileSystem().isDirectory(file)) {
+            } else if (isStale(name, stale.keySet(), chain, origin)
+                    && !logDir.fileSystem().isDirectory(file)) {
                 others.add(file);
             }
         }
@@ -99,7 +102,9 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
             case INDEX, TIME_INDEX, SUMMARY -> stale.contains(offset);
             case TRUNCATED -> isClosedCopy || stale.contains(offset) || (segment != null && !segment.mayBeCut);
             case SNAPSHOT ->
-                !current.contains(offset) && offset != origin.flushedOffset() && (isClosedCopy || stale.contains(offset));
+                !current.contains(offset)
+                        && offset != origin.flushedOffset()
+                        && (isClosedCopy || stale.contains(offset));
             // Compaction never merges into the last segment.
             case MERGE -> isClosedCopy || stale.contains(offset) || offset >= current.last();
             // A clean close leaves none of these.

@@ -2,8 +2,9 @@ package io.tidemark.log.read;
 
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.archive.remote.RemoteReader;
+import io.tidemark.log.archive.upload.Entry;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.remote.RemoteReader;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.SliceLease;
 import io.tidemark.log.state.LogContext;
@@ -11,7 +12,6 @@ import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.RemoteRange;
-import io.tidemark.log.upload.Entry;
 
 /** Answers reads and searches for the offsets that only a log's archive has. Thread-safe. */
 final class ArchiveReads {

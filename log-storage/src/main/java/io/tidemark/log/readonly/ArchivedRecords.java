@@ -2,12 +2,12 @@ package io.tidemark.log.readonly;
 
 import io.tidemark.log.RemoteConfig;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.archive.remote.RemoteAccess;
+import io.tidemark.log.archive.remote.RemoteFile;
+import io.tidemark.log.archive.remote.RemoteReader;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
-import io.tidemark.log.remote.RemoteAccess;
-import io.tidemark.log.remote.RemoteFile;
-import io.tidemark.log.remote.RemoteReader;
 import io.tidemark.log.segment.SliceLease;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.tidemark.log.readonly;
 
-import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
@@ -13,8 +13,8 @@ import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.readonly.LogFiles.Listing;
-import io.tidemark.log.remote.RemoteFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

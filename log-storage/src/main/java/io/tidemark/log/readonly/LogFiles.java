@@ -1,16 +1,13 @@
 package io.tidemark.log.readonly;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.origin.LogOrigin;
-import io.tidemark.log.origin.StaleFiles;
-import io.tidemark.log.origin.StoreView;
-import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.SealedOffsets;
@@ -21,6 +18,9 @@ import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.origin.LogOrigin;
+import io.tidemark.log.origin.StaleFiles;
+import io.tidemark.log.origin.StoreView;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -204,12 +204,16 @@ final class LogFiles {
 
     private long checkpointedStart() throws IOException {
         final LogOrigin origin = isSettled ? null : origin();
-        if (origin != null && (origin.isForeign() || origin.logStart() < origin.store().logStart())) {
+        if (origin != null
+                && (origin.isForeign() || origin.logStart() < origin.store().logStart())) {
             return origin.logStart();
         }
         final LowerBounds manifest = origin != null ? origin.manifest() : LowerBounds.read(fileSystem, directory);
         // The log may have deleted records or started again since the shared files were read.
-        if (origin != null && shared != null && !shared.areStartsCorrupt() && origin.logStart() == manifest.get(Bound.LOG_START)) {
+        if (origin != null
+                && shared != null
+                && !shared.areStartsCorrupt()
+                && origin.logStart() == manifest.get(Bound.LOG_START)) {
             return origin.logStart();
         }
         return Math.max(StoreView.logStart(fileSystem, dataDirectory, partition), manifest.startOwnedAt(home));
@@ -229,7 +233,9 @@ final class LogFiles {
         final StoreView store = shared != null ? shared : new StoreView(fileSystem, dataDirectory);
         final LogOrigin origin = LogOrigin.read(fileSystem, directory, store.about(partition));
         home = origin.store().home();
-        isSettled = shared == null && origin.kind() == LogOrigin.Kind.ORIGINAL && origin.logStart() >= origin.store().logStart();
+        isSettled = shared == null
+                && origin.kind() == LogOrigin.Kind.ORIGINAL
+                && origin.logStart() >= origin.store().logStart();
         return origin;
     }
 }

@@ -1,12 +1,12 @@
 package io.tidemark.log.recovery;
 
-import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.SegmentVersions;
 import io.tidemark.log.checkpoint.SegmentVersions.Version;
 import io.tidemark.log.checkpoint.SegmentsHash;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;

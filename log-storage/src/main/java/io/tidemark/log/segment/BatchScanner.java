@@ -147,8 +147,7 @@ public final class BatchScanner {
 
     /** Whether compaction has removed records of the current batch. */
     public boolean isCompacted() {
-        return BatchDescriptor.recordCount(header, 0) <= lastOffset() - baseOffset()
-                && !LostBatch.is(header, 0);
+        return BatchDescriptor.recordCount(header, 0) <= lastOffset() - baseOffset() && !LostBatch.is(header, 0);
     }
 
     public boolean isTransactional() {

@@ -1,13 +1,13 @@
 package io.tidemark.log.state;
 
+import io.tidemark.log.archive.remote.Home;
+import io.tidemark.log.archive.remote.RemoteFile;
+import io.tidemark.log.archive.remote.RemoteReader;
+import io.tidemark.log.archive.upload.Manifest;
+import io.tidemark.log.archive.upload.Standing;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.remote.Home;
-import io.tidemark.log.remote.RemoteFile;
-import io.tidemark.log.remote.RemoteReader;
 import io.tidemark.log.segment.Segment;
-import io.tidemark.log.upload.Manifest;
-import io.tidemark.log.upload.Standing;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.function.UnaryOperator;

@@ -4,13 +4,13 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.LogFeature;
 import io.tidemark.log.RemoteConfig;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.core.ArchiveThreads;
-import io.tidemark.log.core.LogArchive;
+import io.tidemark.log.archive.ArchiveThreads;
+import io.tidemark.log.archive.LogArchive;
+import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.StoreLocation;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.state.LogSegments;
 import java.io.IOException;
@@ -25,8 +25,7 @@ public final class ArchiveOpening {
     public static void openStandalone(OpenLog log, UUID topicId, boolean mayDefer, ArchiveThreads threads)
             throws IOException {
         open(log, topicId, mayDefer, threads, (archive, wasUsed) -> archive.connect(wasUsed));
-        final LogArchive archive = log.archive();
-        if (archive != null) {
+        if (log.archive() instanceof LogArchive archive) {
             continueEpoch(log);
             archive.start();
         }
@@ -59,9 +58,9 @@ public final class ArchiveOpening {
                 // The archive names the topic id.
                 log.owners().flushPoint().directorySync().sync();
                 final Path positions = DirectoryLayout.positionsOf(log.partition(), files.directory());
-                connection.run(
-                        log.adopt(new LogArchive(log, topicId, known, positions, threads)),
-                        remote.location().equals(storedLocation));
+                final LogArchive archive = new LogArchive(log, topicId, known, positions, threads);
+                log.adopt(archive);
+                connection.run(archive, remote.location().equals(storedLocation));
             } else if (files.fileSystem().exists(LogFile.REMOTE.in(files.directory()))) {
                 throw new CorruptLogException("the location of the log's archive is unknown, because two files are"
                         + " corrupt: file=" + LogFile.REMOTE.in(files.directory())

@@ -1,11 +1,9 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.origin.Checkpointed;
-import io.tidemark.log.origin.LogOrigin;
-import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
@@ -24,10 +22,12 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.Checkpointed;
+import io.tidemark.log.origin.LastSegment;
+import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.LogRecovery;
-import io.tidemark.log.remote.RemoteFile;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.write.FailureMarker;
@@ -114,8 +114,7 @@ final class ClosedLog {
 
     /** A marker that a copy was written over is about the files before it. */
     private boolean isMarked() {
-        return !origin.isCopy()
-                && fileSystem.exists(LogFile.MISSING.in(logDir.directory()));
+        return !origin.isCopy() && fileSystem.exists(LogFile.MISSING.in(logDir.directory()));
     }
 
     private long closedSizeBytes() {
@@ -208,7 +207,9 @@ final class ClosedLog {
         if (!origin.isForeign() || !bounds.isTied() || !partition.equals(DirectoryLayout.STANDALONE)) {
             return false;
         }
-        if (bounds.get(Bound.CLOSED_BYTES) == 0 && origin.isCopy() && origin.store().isTouched()) {
+        if (bounds.get(Bound.CLOSED_BYTES) == 0
+                && origin.isCopy()
+                && origin.store().isTouched()) {
             // Only the file in the data directory is fsynced.
             return false;
         }

@@ -1,13 +1,10 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.StorageException;
 import io.tidemark.log.clean.LogCleaner;
-import io.tidemark.log.core.LogArchive;
+import io.tidemark.log.core.Archive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.LogView;
-import io.tidemark.log.upload.FullStore;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -120,9 +117,8 @@ final class SpaceRecovery {
     }
 
     private static boolean isArchiveFull(OpenLog log) {
-        final LogArchive archive = log.archive();
-        final StorageException error = archive == null ? null : archive.status().error();
-        return error != null && error.getCause() instanceof IOException cause && FullStore.isFull(cause);
+        final Archive archive = log.archive();
+        return archive != null && archive.isStoreFull();
     }
 
     /**

@@ -1,14 +1,14 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.origin.Checkpointed;
-import io.tidemark.log.origin.LogOrigin;
-import io.tidemark.log.origin.StaleFiles;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.Checkpointed;
+import io.tidemark.log.origin.LogOrigin;
+import io.tidemark.log.origin.StaleFiles;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,7 +61,8 @@ final class StaleRemoval {
         }
         fileSystem.syncDirectory(logDir.directory());
         // The stale segments may have made the copy of a closed log look like that of a running one.
-        final boolean wasClosed = origin.isLive() && !LogOrigin.read(fileSystem, logDir.directory(), stored).isLive();
+        final boolean wasClosed = origin.isLive()
+                && !LogOrigin.read(fileSystem, logDir.directory(), stored).isLive();
         return wasClosed
                 ? new LogOrigin(LogOrigin.Kind.CLOSED_COPY, origin.manifest(), stored, origin.logStart())
                 : origin;

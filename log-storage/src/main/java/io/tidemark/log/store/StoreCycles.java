@@ -1,15 +1,14 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.StorageException;
+import io.tidemark.log.core.Archive;
 import io.tidemark.log.core.DurableFutures;
-import io.tidemark.log.core.LogArchive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.runtime.Scheduler;
 import io.tidemark.log.runtime.Turns;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.RollPolicy;
 import io.tidemark.log.state.StoreClock;
-import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -156,8 +155,9 @@ public final class StoreCycles {
                 }
             }
         }
-        if (log.archive() != null) {
-            LogArchive.finish(List.of(log));
+        final Archive archive = log.archive();
+        if (archive != null) {
+            archive.finish();
         }
     }
 }

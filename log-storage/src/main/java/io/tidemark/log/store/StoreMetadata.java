@@ -446,13 +446,13 @@ public final class StoreMetadata {
                 mountId,
                 state.controllerEpoch(),
                 clock.checkpoint(),
-                new CopyEvidence(placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.manifestsSince()),
+                new CopyEvidence(
+                        placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.manifestsSince()),
                 recordsImports,
                 state.lostLogs(),
                 state.features());
         // Earlier releases drop this field, and list no features. A log that opens lists its own archive.
-        final boolean followsEarlierRelease =
-                !isBrokers() && state.copy().manifestsSince() < 0;
+        final boolean followsEarlierRelease = !isBrokers() && state.copy().manifestsSince() < 0;
         final StoreState next =
                 followsEarlierRelease ? StoreFeatures.withFoundArchives(fileSystem, directory, begun) : begun;
         offsets.beginRun();

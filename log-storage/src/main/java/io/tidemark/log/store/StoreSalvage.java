@@ -1,9 +1,5 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.origin.Checkpointed;
-import io.tidemark.log.origin.LogOrigin;
-import io.tidemark.log.origin.StaleFiles;
-import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
@@ -21,6 +17,10 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.Checkpointed;
+import io.tidemark.log.origin.LogOrigin;
+import io.tidemark.log.origin.StaleFiles;
+import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentDirectory;

@@ -1,9 +1,0 @@
-/**
- * Reads an archive, and bounds the time and space that its store may take.
- *
- * <p>Internal: not part of the API.
- */
-@NullMarked
-package io.tidemark.log.remote;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * The stored form of an archive, and the protocol that writes it. Deterministic: no clock, thread, file or socket.
- *
- * <p>Internal: not part of the API.
- */
-@NullMarked
-package io.tidemark.log.upload;
-
-import org.jspecify.annotations.NullMarked;
