@@ -30,6 +30,7 @@ import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryObjectStore;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -489,6 +490,7 @@ class ArchiveOwnerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"reclaim", "empty", "copy", "detach"})
+    @Sampled
     void shouldLeaveAFenceByEachWayThatItNames(String way) throws Exception {
         store = at("archive");
         try (Log log = open("log")) {

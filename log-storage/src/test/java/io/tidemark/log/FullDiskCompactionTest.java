@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -151,6 +152,7 @@ class FullDiskCompactionTest {
 
     @ParameterizedTest
     @CsvSource({"50, 1048576", "85, 1048576", "70, 8192"})
+    @Sampled
     void shouldKeepAcceptingUpdates(int livePercent, int mapBytes) {
         storeConfig.cleanerMemoryBytes(mapBytes);
         reopen();

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * minutes because each directory is fsynced.
  */
 @Tag("slow")
+@Tag("long")
 class ManyLogsTest {
     private static final int IDLE_LOGS = Integer.getInteger("tidemark.idle.logs", 1000);
     private static final int OPEN_MAX = Math.min(1024, IDLE_LOGS / 10);

@@ -158,6 +158,7 @@ class RealDiskTest {
 
     // ST-18, ST-19, D-12: descriptors, mappings, threads, memory and disk space of deleted logs are released.
     @Test
+    @Tag("long")
     void shouldReleaseDescriptorsAndMappings() throws IOException, InterruptedException {
         try (ForkedJvm jvm = start(
                 "leak",

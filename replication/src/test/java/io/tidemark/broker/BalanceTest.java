@@ -119,6 +119,7 @@ class BalanceTest {
     }
 
     @Test
+    @Tag("long")
     void shouldResumeOrCancelADrainAndRestoreTheThrottle() {
         start(3);
         admin.createTopic(
@@ -230,6 +231,7 @@ class BalanceTest {
     }
 
     @Test
+    @Tag("long")
     void shouldMoveACopyAwayFromATargetThatTurnsOutToBeFull() {
         start(2);
         admin.createTopic("t", 4, 1);

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dtidemark.busy.seconds}.
  */
 @Tag("slow")
+@Tag("long")
 class BusyClientsTest {
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 20;

@@ -28,6 +28,7 @@ class LocalMetadataTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldKeepTopicsAcrossCloseAbortAndAMoveOfTheDirectory() throws IOException {
         Path first = OS.WINDOWS.isCurrentOs()
                 ? root.resolve("my data %20 #1")

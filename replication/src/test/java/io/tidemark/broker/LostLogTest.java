@@ -10,6 +10,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -81,6 +82,7 @@ final class LostLogTest {
 
     @ParameterizedTest
     @EnumSource
+    @Sampled
     void shouldNeedAnUncleanElectionOnlyForTheLostLog(Loss loss) throws IOException {
         cluster.start(1);
         fill("lost", List.of(1));

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Producers push much more than a small process can take. */
 @Tag("slow")
+@Tag("long")
 class OverloadTest {
     private static final String TOPIC = "orders";
     private static final int CLIENTS = 12;

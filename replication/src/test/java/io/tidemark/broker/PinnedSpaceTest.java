@@ -6,6 +6,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.wire.ErrorCode;
 import java.io.File;
 import java.time.Duration;
@@ -27,6 +28,7 @@ class PinnedSpaceTest extends TransactionCase {
 
     @ParameterizedTest
     @CsvSource({"delete, 1", "compact, 1", "delete, 3"})
+    @Sampled
     void shouldAbortAPinningTransactionBeforeAnotherTopicLosesARecord(String policy, int brokers) {
         for (int id = 1; id <= brokers; id++) {
             cluster.start(

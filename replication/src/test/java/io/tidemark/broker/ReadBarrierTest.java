@@ -92,6 +92,7 @@ class ReadBarrierTest {
     }
 
     @Test
+    @Tag("long")
     void shouldServeAnyThreadThroughFailures() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         try (Cluster cluster = new Cluster(root)) {

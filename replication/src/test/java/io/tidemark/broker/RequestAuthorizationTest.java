@@ -122,6 +122,7 @@ class RequestAuthorizationTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "guest"})
     @Tag("slow")
+    @Sampled
     void shouldApplyARuleToEveryRequest(String user) throws IOException {
         start(true);
         Map<String, Sample> requests = everyRequest();

@@ -75,6 +75,7 @@ class SeveralLanesTest {
     // A broker comes back with another number of lanes: clients and followers find its partitions where they are now.
     @Test
     @Tag("slow")
+    @Tag("long")
     void shouldFindPartitionsAfterABrokerCameBackWithOtherLanes() {
         for (int id = 1; id <= 3; id++) {
             startWithLanes(id, 3);

@@ -9,6 +9,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
+import io.tidemark.watchdog.Sampled;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +31,7 @@ class ReservedRepliesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Sampled
     void shouldDeliverRepliesWhileTheBufferGrowsAndShrinks(boolean isTls, @TempDir Path directory) {
         InboundLimits limits = new InboundLimits(
                 new ConnectionQuota(1, 1),

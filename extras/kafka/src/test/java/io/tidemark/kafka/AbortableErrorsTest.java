@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -103,6 +104,7 @@ final class AbortableErrorsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"idle", "same partition", "new partition", "offsets", "commit"})
+    @Sampled
     void theProducerContinuesAfterAReboot(String step) throws IOException {
         producer = newProducer("plain");
         commit("before");

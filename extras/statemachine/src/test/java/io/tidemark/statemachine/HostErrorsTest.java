@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.watchdog.Sampled;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,6 +91,7 @@ class HostErrorsTest {
         "client, true, 0, false",
         "client, false, 1, true"
     })
+    @Sampled(every = 3)
     void shouldCompleteEveryCall(String thread, boolean isShortage, int handlerErrors, boolean stops) throws Exception {
         final String name = "m" + machines++;
         final Error error = isShortage ? new OutOfMemoryError("injected") : new LinkageError("injected");

@@ -71,6 +71,7 @@ class RestoredStoreTest {
 
     @ParameterizedTest
     @MethodSource("backEnds")
+    @Tag("long")
     void shouldKeepRecordsThatAReplicaInTheRestoredIsrLacks(String backEnd) throws IOException {
         serve(backEnd);
         Broker complete = start(1);

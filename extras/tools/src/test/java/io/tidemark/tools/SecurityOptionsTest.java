@@ -99,6 +99,7 @@ class SecurityOptionsTest {
     }
 
     @Test
+    @Tag("long")
     void shouldApplyOrWarnAboutEachOptionOfEachCommand() throws IOException {
         startBroker("local:").close();
         run(Map.of(), words("metadata export --from local:DIR/cluster/coordination --file DIR/export.json"));

@@ -274,6 +274,7 @@ final class PackagingIT {
     }
 
     @Test
+    @Tag("long")
     void shouldRunBesideNetty42InAMergedJar() throws Exception {
         String output = runWithEachBackEnd(Jdk.BUILD, "netty", "-jar", HOSTS + "/netty42/target/host.jar");
 

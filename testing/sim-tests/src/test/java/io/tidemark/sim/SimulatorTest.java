@@ -40,6 +40,7 @@ class SimulatorTest {
     }
 
     @Test
+    @Tag("long")
     void shouldKeepEveryPromiseOnWindows() {
         String seeds = System.getProperty("tidemark.sim.windows", Boolean.getBoolean("tidemark.long") ? "100" : "1");
 

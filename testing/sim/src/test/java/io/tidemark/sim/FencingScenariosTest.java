@@ -46,6 +46,7 @@ final class FencingScenariosTest {
 
     // Few seeds lose records of a coordinator, and hardly any do so twice. These runs do little else.
     @Test
+    @Tag("long")
     void shouldKeepProducersThroughRepeatedPowerFailures() {
         long first = TestSeed.get();
         for (long seed = first; seed < first + RUNS; seed++) {

@@ -23,6 +23,7 @@ class SimClusterTest {
 
     // Another JVM has different hash orders and clocks. Seed 26 was chosen to cover the retry of an election.
     @Test
+    @Tag("long")
     void shouldGiveTheSameTraceInAnotherProcess() throws Exception {
         Process process = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),

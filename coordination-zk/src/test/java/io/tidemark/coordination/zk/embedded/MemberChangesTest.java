@@ -180,6 +180,7 @@ class MemberChangesTest {
     }
 
     @Test
+    @Tag("long")
     void shouldReplaceADeadMemberWhichCannotReturn() {
         try (TestEnsemble ensemble = new TestEnsemble(root, 4, PLAIN)) {
             String first = uri(ensemble, 1, 2, 3);

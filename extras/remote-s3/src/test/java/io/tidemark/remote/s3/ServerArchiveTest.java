@@ -44,6 +44,7 @@ class ServerArchiveTest {
     }
 
     @Test
+    @Tag("long")
     void shouldArchiveInSeaweedFs() throws Exception {
         uploadRestoreAndFence(SeaweedFs.shared().newLocation().toString());
     }

@@ -62,6 +62,7 @@ class OldDependenciesTest {
     }
 
     @Test
+    @Tag("long")
     void shouldRunAndRestartAClusterWithoutJvmFlags(@TempDir Path directory) throws Exception {
         Path output = directory.resolve("output.txt");
         ProcessBuilder builder = new ProcessBuilder(

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands and checks the claims of docs/operations/backup.md on real servers. */
 @Tag("slow")
+@Tag("long")
 class BackupGuideTest {
     private static final int PARTITIONS = 3;
 

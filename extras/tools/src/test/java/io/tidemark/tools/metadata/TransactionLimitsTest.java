@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Moves and topic changes at the transaction limits of real servers. */
 @Tag("slow")
+@Tag("long")
 class TransactionLimitsTest {
     private static final MigrationOptions WRITE = MigrationOptions.defaults();
 
