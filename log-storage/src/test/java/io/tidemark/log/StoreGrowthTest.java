@@ -1,5 +1,8 @@
 package io.tidemark.log;
 
+import io.tidemark.log.backup.Backups;
+import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -90,6 +93,41 @@ class StoreGrowthTest {
             }
         }
         return (fileSystem.writtenBytes() - before) / count;
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldBackUpInProportionToTheNumberOfLogs() {
+        final List<Long> few = backupBytesPerLog(20);
+        final List<Long> many = backupBytesPerLog(100);
+        for (int run = 0; run < few.size(); run++) {
+            assertTrue(many.get(run) < 1.2 * few.get(run), "bytes per log: few=" + few + ", many=" + many);
+        }
+    }
+
+    /** Counts the first backup, one after changes to each log, and one of the closed store. */
+    private List<Long> backupBytesPerLog(int count) {
+        directory = Path.of("/data-" + count);
+        final List<Long> bytes = new ArrayList<>();
+        final Runnable backUp = () -> {
+            final long before = fileSystem.readBytes() + fileSystem.writtenBytes();
+            Backups.of(fileSystem, directory, Path.of("/backup-" + count));
+            bytes.add((fileSystem.readBytes() + fileSystem.writtenBytes() - before) / count);
+        };
+        try (LogStore store = open()) {
+            final List<Log> logs = IntStream.range(0, count)
+                    .mapToObj(i -> store.openShared("tenant" + i, CONFIG))
+                    .toList();
+            for (int run = 0; run < 2; run++) {
+                for (final Log log : logs) {
+                    log.deleteRecordsBefore(log.append(new byte[1]));
+                    log.flush();
+                }
+                backUp.run();
+            }
+        }
+        backUp.run();
+        return bytes;
     }
 
     @Test
