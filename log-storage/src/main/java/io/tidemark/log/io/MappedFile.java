@@ -3,6 +3,7 @@ package io.tidemark.log.io;
 import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -16,15 +17,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  * immediately. Accessing an unmapped page crashes the JVM, so hold a reference during every access.
  */
 public final class MappedFile {
-    private static final VarHandle REFERENCES;
-
-    static {
-        try {
-            REFERENCES = MethodHandles.lookup().findVarHandle(MappedFile.class, "references", int.class);
-        } catch (final ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle REFERENCES = ConstantBootstraps.fieldVarHandle(
+            MethodHandles.lookup(), "references", VarHandle.class, MappedFile.class, int.class);
 
     private final ByteBuffer bytes;
     private final MutableDirectBuffer buffer;

@@ -1,10 +1,9 @@
 package io.tidemark.log.segment;
 
 import java.io.IOException;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A lock-free snapshot of a log's segments, start offset and truncation generation. The end offset only advances and is
@@ -15,38 +14,21 @@ import java.util.List;
  * bytes are never overwritten.
  */
 public final class LogView {
-    /** The end of all views of one generation. */
-    private static final class End {
-        private static final VarHandle OFFSET;
-
-        static {
-            try {
-                OFFSET = MethodHandles.lookup().findVarHandle(End.class, "offset", long.class);
-            } catch (final ReflectiveOperationException e) {
-                throw new ExceptionInInitializerError(e);
-            }
-        }
-
-        @SuppressWarnings("UnusedVariable") // by OFFSET
-        private long offset;
-
-        End(long offset) {
-            this.offset = offset;
-        }
-    }
-
     private final Segment[] segments;
     private final long generation;
     private final long compactions;
     private final long startOffset;
-    private final End end;
+
+    /** The end of all views of one generation. */
+    private final AtomicLong end;
+
     private final long closedBytes;
 
     public LogView(Segment[] segments, long generation, long startOffset, long endOffset) {
-        this(segments, generation, startOffset, new End(endOffset), 0);
+        this(segments, generation, startOffset, new AtomicLong(endOffset), 0);
     }
 
-    private LogView(Segment[] segments, long generation, long startOffset, End end, long compactions) {
+    private LogView(Segment[] segments, long generation, long startOffset, AtomicLong end, long compactions) {
         this.compactions = compactions;
         this.segments = segments;
         this.generation = generation;
@@ -160,11 +142,11 @@ public final class LogView {
 
     public long endOffset() {
         // Acquire: pairs with the release in publishEnd; the active segment's bytes and size are visible before it.
-        return (long) End.OFFSET.getAcquire(end);
+        return end.getAcquire();
     }
 
     /** Moves the end forwards. Owned by the log's owner thread. */
     public void publishEnd(long offset) {
-        End.OFFSET.setRelease(end, offset);
+        end.setRelease(offset);
     }
 }

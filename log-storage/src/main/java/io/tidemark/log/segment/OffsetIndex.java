@@ -1,5 +1,6 @@
 package io.tidemark.log.segment;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -18,15 +19,8 @@ public final class OffsetIndex {
     public static final long NO_ENTRY = -1;
 
     private static final int GUESS_RADIUS = 4;
-    private static final VarHandle COUNT;
-
-    static {
-        try {
-            COUNT = MethodHandles.lookup().findVarHandle(OffsetIndex.class, "count", int.class);
-        } catch (final ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle COUNT = ConstantBootstraps.fieldVarHandle(
+            MethodHandles.lookup(), "count", VarHandle.class, OffsetIndex.class, int.class);
 
     private final int entriesMax;
     private final IndexEntries entries;

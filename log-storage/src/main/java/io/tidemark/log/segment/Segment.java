@@ -12,6 +12,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
 import java.io.IOException;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -34,15 +35,8 @@ public final class Segment {
     public static final String ADVICE =
             "; restore the file, or repair the only copy of a log with 'tidemark log salvage' or Log.salvage";
 
-    private static final VarHandle SIZE;
-
-    static {
-        try {
-            SIZE = MethodHandles.lookup().findVarHandle(Segment.class, "size", int.class);
-        } catch (final ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle SIZE = ConstantBootstraps.fieldVarHandle(
+            MethodHandles.lookup(), "size", VarHandle.class, Segment.class, int.class);
 
     private final SegmentDirectory directory;
     private final long baseOffset;

@@ -1,6 +1,7 @@
 package io.tidemark.log.segment;
 
 import io.tidemark.log.format.BatchDescriptor;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -20,18 +21,10 @@ public final class TimeIndex {
     public static final long NO_ENTRY = -1;
 
     private static final int SLOTS = 2;
-    private static final VarHandle COUNT;
-    private static final VarHandle MAX_TIMESTAMP;
-
-    static {
-        try {
-            final MethodHandles.Lookup lookup = MethodHandles.lookup();
-            COUNT = lookup.findVarHandle(TimeIndex.class, "count", int.class);
-            MAX_TIMESTAMP = lookup.findVarHandle(TimeIndex.class, "maxTimestamp", long.class);
-        } catch (final ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle COUNT = ConstantBootstraps.fieldVarHandle(
+            MethodHandles.lookup(), "count", VarHandle.class, TimeIndex.class, int.class);
+    private static final VarHandle MAX_TIMESTAMP = ConstantBootstraps.fieldVarHandle(
+            MethodHandles.lookup(), "maxTimestamp", VarHandle.class, TimeIndex.class, long.class);
 
     private final int entriesMax;
     /** Alternating timestamps and offsets. */

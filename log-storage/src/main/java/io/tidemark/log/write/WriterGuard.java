@@ -2,6 +2,7 @@ package io.tidemark.log.write;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Headroom;
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;
@@ -37,15 +38,8 @@ public final class WriterGuard {
     /** An executor starts the next task while the thread of the previous one is still ending. */
     private static final long OWNER_END_WAIT_MS = 500;
 
-    private static final VarHandle INSIDE;
-
-    static {
-        try {
-            INSIDE = MethodHandles.lookup().findVarHandle(WriterGuard.class, "inside", int.class);
-        } catch (final ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle INSIDE = ConstantBootstraps.fieldVarHandle(
+            MethodHandles.lookup(), "inside", VarHandle.class, WriterGuard.class, int.class);
 
     private final TopicPartition partition;
     private final boolean isShared;

@@ -1,5 +1,6 @@
 package io.tidemark.log.write;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Queue;
@@ -16,15 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriterLock {
     private static final long PARK_NS = 20_000_000;
-    private static final VarHandle HOLDER;
-
-    static {
-        try {
-            HOLDER = MethodHandles.lookup().findVarHandle(WriterLock.class, "holder", Thread.class);
-        } catch (final ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle HOLDER = ConstantBootstraps.fieldVarHandle(
+            MethodHandles.lookup(), "holder", VarHandle.class, WriterLock.class, Thread.class);
 
     private static final class Waiter {
         private final Thread thread = Thread.currentThread();
