@@ -1,5 +1,6 @@
 package io.tidemark.log.codec;
 
+import io.tidemark.log.Compression;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -8,6 +9,17 @@ import java.io.OutputStream;
 interface Codec {
     /** Returned when the result would not fit. */
     int NO_ROOM = -1;
+
+    /** The codec; a class of its library is not touched before it is used. */
+    static Codec of(Compression compression) {
+        return switch (compression) {
+            case NONE -> throw new IllegalArgumentException("Compression.NONE has no codec");
+            case GZIP -> new GzipCodec();
+            case SNAPPY -> new SnappyCodec();
+            case LZ4 -> new Lz4Codec();
+            case ZSTD -> new ZstdCodec();
+        };
+    }
 
     /**
      * Compresses bytes.

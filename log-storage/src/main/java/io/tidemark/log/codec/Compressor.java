@@ -19,7 +19,7 @@ public final class Compressor {
     public Compressor(Compression compression) {
         this.compression = compression;
         try {
-            codec = Codecs.of(compression);
+            codec = Codec.of(compression);
             // Fail early if the library is missing.
             codec.compress(new byte[1], 1, new byte[PROBE_BYTES], PROBE_BYTES);
         } catch (final IOException e) {

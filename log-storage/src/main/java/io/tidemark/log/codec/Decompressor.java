@@ -209,7 +209,7 @@ public final class Decompressor implements AutoCloseable {
     private Codec codec() {
         Codec codec = codecs[compression.id()];
         if (codec == null) {
-            codec = Codecs.of(compression);
+            codec = Codec.of(compression);
             codecs[compression.id()] = codec;
         }
         return codec;

@@ -8,6 +8,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.function.LongSupplier;
 
 /**
  * Zstandard. A call on whole arrays uses its target as the window, while a stream allocates one in native memory.
@@ -17,7 +18,7 @@ final class ZstdCodec implements Codec {
 
     @Override
     public int compress(byte[] from, int length, byte[] to, int room) throws IOException {
-        return (int) result(() -> Zstd.compressByteArray(to, 0, room, from, 0, length, LEVEL));
+        return result(() -> Zstd.compressByteArray(to, 0, room, from, 0, length, LEVEL));
     }
 
     @Override
@@ -40,31 +41,18 @@ final class ZstdCodec implements Codec {
 
     @Override
     public int decompress(byte[] from, int length, byte[] to) throws IOException {
-        return (int) result(() -> Zstd.decompressByteArray(to, 0, to.length, from, 0, length));
+        return result(() -> Zstd.decompressByteArray(to, 0, to.length, from, 0, length));
     }
 
-    /** A call of the library. */
-    private interface Call {
-        long run();
-    }
-
-    private static long result(Call call) throws IOException {
-        final long code;
+    /** The library throws for every error, although the documentation of these calls also mentions error codes. */
+    private static int result(LongSupplier call) throws IOException {
         try {
-            final long n = call.run();
-            if (!Zstd.isError(n)) {
-                return n;
-            }
-            code = Zstd.getErrorCode(n);
+            return (int) call.getAsLong();
         } catch (final ZstdException e) {
             if (e.getErrorCode() == Zstd.errDstSizeTooSmall()) {
                 return NO_ROOM;
             }
             throw new IOException("zstd: " + e.getMessage(), e);
         }
-        if (code == Zstd.errDstSizeTooSmall()) {
-            return NO_ROOM;
-        }
-        throw new IOException("zstd error: code=" + code);
     }
 }
