@@ -11,7 +11,6 @@ import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.write.SnapshotFiles;
 import java.io.IOException;
-import java.nio.ByteOrder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -150,7 +149,7 @@ public final class LogProducers {
 
     private boolean isProven(ProducerSnapshot snapshot, long offset) {
         final boolean[] isProven = {false};
-        forBatchBefore(offset, batch -> isProven[0] = snapshot.isBehind(batch.leaderEpoch(), checksumOf(batch)));
+        forBatchBefore(offset, batch -> isProven[0] = snapshot.isBehind(batch.leaderEpoch(), batch.storedChecksum()));
         return isProven[0];
     }
 
@@ -161,10 +160,6 @@ public final class LogProducers {
                 handler.accept(batch);
             }
         });
-    }
-
-    private static int checksumOf(RecordBatch batch) {
-        return batch.buffer().getInt(batch.index() + BatchDescriptor.CRC, ByteOrder.BIG_ENDIAN);
     }
 
     /**
@@ -195,7 +190,7 @@ public final class LogProducers {
         forBatchBefore(offset, batch -> {
             final ProducerSnapshot.Builder builder = new ProducerSnapshot.Builder();
             table.accept(builder);
-            files.schedule(builder.build(offset, batch.leaderEpoch(), checksumOf(batch)));
+            files.schedule(builder.build(offset, batch.leaderEpoch(), batch.storedChecksum()));
         });
     }
 

@@ -238,7 +238,7 @@ public final class RecordBatch {
         return buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN);
     }
 
-    private int storedChecksum() {
+    int storedChecksum() {
         return buffer.getInt(index + BatchDescriptor.CRC, BIG_ENDIAN);
     }
 

@@ -56,10 +56,7 @@ public final class RecordHeaders {
      */
     public RecordHeaders add(byte[] key, byte @Nullable [] value) {
         final int valueLength = value == null ? -1 : value.length;
-        int at = begin(key.length, valueLength);
-        at = Varint.putInt(bytes, at, key.length);
-        bytes.putBytes(at, key);
-        at = Varint.putInt(bytes, at + key.length, valueLength);
+        final int at = begin(key, valueLength);
         if (value != null) {
             bytes.putBytes(at, value);
         }
@@ -78,10 +75,7 @@ public final class RecordHeaders {
      */
     public RecordHeaders add(byte[] key, DirectBuffer value, int valueIndex, int valueLength) {
         Objects.checkFromIndexSize(valueIndex, valueLength, value.capacity());
-        int at = begin(key.length, valueLength);
-        at = Varint.putInt(bytes, at, key.length);
-        bytes.putBytes(at, key);
-        at = Varint.putInt(bytes, at + key.length, valueLength);
+        final int at = begin(key, valueLength);
         bytes.putBytes(at, value, valueIndex, valueLength);
         return end(at, valueLength);
     }
@@ -99,14 +93,17 @@ public final class RecordHeaders {
         return copy;
     }
 
-    private int begin(int keyLength, int valueLength) {
-        final long after = length + 2L * Varint.INT_BYTES_MAX + keyLength + Math.max(valueLength, 0);
+    /** Writes all of a header but its value, and returns where that belongs. */
+    private int begin(byte[] key, int valueLength) {
+        final long after = length + 2L * Varint.INT_BYTES_MAX + key.length + Math.max(valueLength, 0);
         if (after > BYTES_MAX) {
             throw new IllegalArgumentException("headers of a record are too large: headerCount=" + count
-                    + ", usedBytes=" + length + ", keyLength=" + keyLength + ", valueLength=" + valueLength
+                    + ", usedBytes=" + length + ", keyLength=" + key.length + ", valueLength=" + valueLength
                     + ", bytesMax=" + BYTES_MAX + "; put large data in the value");
         }
-        return length;
+        final int at = Varint.putInt(bytes, length, key.length);
+        bytes.putBytes(at, key);
+        return Varint.putInt(bytes, at + key.length, valueLength);
     }
 
     private RecordHeaders end(int at, int valueLength) {

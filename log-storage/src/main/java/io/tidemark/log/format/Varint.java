@@ -49,25 +49,14 @@ public final class Varint {
         return (raw >>> 1) ^ -(raw & 1);
     }
 
-    public static int sizeOf(int value) {
-        final int raw = (value << 1) ^ (value >> 31);
-        return (38 - Integer.numberOfLeadingZeros(raw)) / 7 + (raw == 0 ? 1 : 0);
-    }
-
     public static int sizeOf(long value) {
         final long raw = (value << 1) ^ (value >> 63);
         return (70 - Long.numberOfLeadingZeros(raw)) / 7 + (raw == 0 ? 1 : 0);
     }
 
+    /** An int has the same encoding as the long of its value. */
     public static int putInt(MutableDirectBuffer buffer, int index, int value) {
-        int raw = (value << 1) ^ (value >> 31);
-        int at = index;
-        while ((raw & ~0x7f) != 0) {
-            buffer.putByte(at++, (byte) ((raw & 0x7f) | 0x80));
-            raw >>>= 7;
-        }
-        buffer.putByte(at++, (byte) raw);
-        return at;
+        return putLong(buffer, index, value);
     }
 
     public static int putLong(MutableDirectBuffer buffer, int index, long value) {

@@ -393,7 +393,7 @@ public final class LogAppender {
                 + bytesMax
                 + "; nothing of the batch was stored, "
                 + (defect == BatchDefect.TOO_LARGE ? "split it or raise the limit" : "build it again");
-        return defect.isCorruption() ? new CorruptBatchException(message) : new InvalidBatchException(message);
+        return defect == BatchDefect.BAD_CRC ? new CorruptBatchException(message) : new InvalidBatchException(message);
     }
 
     public void startEpoch(int leaderEpoch) {
