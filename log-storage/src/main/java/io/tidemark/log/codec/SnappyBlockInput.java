@@ -1,7 +1,7 @@
 package io.tidemark.log.codec;
 
+import io.tidemark.log.memory.BulkInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 
 /**
  * Decompresses one large snappy block in pieces, which the library cannot do. librdkafka and other clients write a
@@ -11,7 +11,7 @@ import java.io.InputStream;
  * them and finds the longest distance of a copy. Only that much output is kept, which is at most 64 KiB for the
  * reference compressor. Not thread-safe.
  */
-final class SnappyBlockInput extends InputStream {
+final class SnappyBlockInput extends BulkInputStream {
     private static final int LITERAL = 0;
     private static final int SHORT_COPY = 1;
     private static final int COPY = 2;
@@ -97,12 +97,6 @@ final class SnappyBlockInput extends InputStream {
 
     private IOException malformed() {
         return new IOException("snappy element is malformed: position=" + at);
-    }
-
-    @Override
-    public int read() throws IOException {
-        final byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tidemark.log.codec;
 
+import io.tidemark.log.memory.BulkInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,7 +11,7 @@ import org.xerial.snappy.Snappy;
  * Reads snappy frames or one bare block. The library's stream is not used, because it allocates as much as a block
  * claims. Not thread-safe.
  */
-final class SnappyInput extends InputStream {
+final class SnappyInput extends BulkInputStream {
     /** Larger blocks are decompressed in pieces, which is slower. */
     private static final int WHOLE_BLOCK_MAX = 1 << 20;
 
@@ -26,12 +27,6 @@ final class SnappyInput extends InputStream {
         this.historyMax = historyMax;
         source = ByteBuffer.wrap(from, 0, length);
         isFramed = length >= Long.BYTES && source.getLong(0) == SnappyCodec.MAGIC;
-    }
-
-    @Override
-    public int read() throws IOException {
-        final byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.tidemark.log.io;
 
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.memory.BulkInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -196,7 +197,7 @@ public final class DirectoryObjectStore implements ObjectStore {
         files.delete(pathOf(key));
     }
 
-    private static final class Range extends InputStream {
+    private static final class Range extends BulkInputStream {
         private final FileHandle file;
         private final long end;
         private long position;
@@ -205,12 +206,6 @@ public final class DirectoryObjectStore implements ObjectStore {
             this.file = file;
             this.position = position;
             this.end = end;
-        }
-
-        @Override
-        public int read() throws IOException {
-            final byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
         }
 
         @Override

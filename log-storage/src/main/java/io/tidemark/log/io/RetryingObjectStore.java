@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.tidemark.log.io.ObjectStoreException.Kind;
+import io.tidemark.log.memory.BulkInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -261,7 +262,7 @@ public final class RetryingObjectStore implements ObjectStore {
     }
 
     /** A range that is opened again after a failure. Each byte that arrives renews the attempts. */
-    private final class Download extends InputStream {
+    private final class Download extends BulkInputStream {
         private final String key;
         private InputStream in;
         private long position;
@@ -273,12 +274,6 @@ public final class RetryingObjectStore implements ObjectStore {
             this.key = key;
             this.position = position;
             remaining = length;
-        }
-
-        @Override
-        public int read() throws IOException {
-            final byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
         }
 
         @Override

@@ -60,10 +60,7 @@ public final class Buffers {
     }
 
     public static MutableDirectBuffer wrap(byte[] bytes, int index, int length) {
-        if (IS_UNSAFE) {
-            return new UnsafeBuffer(bytes, index, length);
-        }
-        final SafeBuffer buffer = new SafeBuffer();
+        final MutableDirectBuffer buffer = empty();
         buffer.wrap(bytes, index, length);
         return buffer;
     }
@@ -73,10 +70,7 @@ public final class Buffers {
     }
 
     public static MutableDirectBuffer wrap(ByteBuffer bytes, int index, int length) {
-        if (IS_UNSAFE) {
-            return new UnsafeBuffer(bytes, index, length);
-        }
-        final SafeBuffer buffer = new SafeBuffer();
+        final MutableDirectBuffer buffer = empty();
         buffer.wrap(bytes, index, length);
         return buffer;
     }
@@ -86,10 +80,7 @@ public final class Buffers {
     }
 
     public static MutableDirectBuffer wrap(DirectBuffer bytes, int index, int length) {
-        if (IS_UNSAFE) {
-            return new UnsafeBuffer(bytes, index, length);
-        }
-        final SafeBuffer buffer = new SafeBuffer();
+        final MutableDirectBuffer buffer = empty();
         buffer.wrap(bytes, index, length);
         return buffer;
     }
