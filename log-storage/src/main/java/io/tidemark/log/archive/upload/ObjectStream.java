@@ -6,9 +6,9 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.memory.BulkInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * read twice: once to verify and measure it, and once to send it. The second fails before its end if the log has
  * changed. A store may close it from another thread.
  */
-final class ObjectStream extends InputStream {
+final class ObjectStream extends BulkInputStream {
     /**
      * The offsets that an object may cover.
      *
@@ -89,12 +89,6 @@ final class ObjectStream extends InputStream {
         }
         store.put(entry.key(), entry.objectBytes(), object.content);
         return true;
-    }
-
-    @Override
-    public int read() throws IOException {
-        final byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override
