@@ -9,7 +9,6 @@ import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -34,9 +33,9 @@ final class ChannelHandle implements FileHandle {
     private final OpenMode mode;
     private final @Nullable Object fileKey;
     /** Created once, so that reads and writes do not allocate. */
-    private final WholeTransfer.Call reading = this::readSome;
+    private final WholeTransfer.Call reading = (target, position) -> this.channel.read(target, position);
 
-    private final WholeTransfer.Call writing = this::writeSome;
+    private final WholeTransfer.Call writing = (source, position) -> this.channel.write(source, position);
     private volatile FileChannel channel;
     private volatile boolean closed;
     private volatile @Nullable AsynchronousFileChannel fsyncChannel;
@@ -66,10 +65,9 @@ final class ChannelHandle implements FileHandle {
             throw cause;
         }
         if (channel == broken) {
-            final OpenOption[] options = mode == OpenMode.READ
-                    ? new OpenOption[] {StandardOpenOption.READ}
-                    : new OpenOption[] {StandardOpenOption.READ, StandardOpenOption.WRITE};
-            final FileChannel again = FileChannel.open(path, options);
+            final FileChannel again = mode == OpenMode.READ
+                    ? FileChannel.open(path, StandardOpenOption.READ)
+                    : FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
             final Object key = keyOf(path);
             if (key == null || !key.equals(fileKey)) {
                 again.close();
@@ -84,14 +82,6 @@ final class ChannelHandle implements FileHandle {
         if (wasInterrupted) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    private int readSome(ByteBuffer target, long position) throws IOException {
-        return channel.read(target, position);
-    }
-
-    private int writeSome(ByteBuffer source, long position) throws IOException {
-        return channel.write(source, position);
     }
 
     @Override

@@ -1,5 +1,10 @@
 package io.tidemark.log.io;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.tidemark.log.io.internal.LockFile;
 import java.io.Closeable;
 import java.io.File;
@@ -24,13 +29,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The local file system, accessed through {@code java.nio}. Stateless. */
 public final class SystemFileSystem implements FileSystem {
-    private static final Set<StandardOpenOption> READ = Set.of(StandardOpenOption.READ);
-    private static final Set<StandardOpenOption> WRITE = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
-    private static final Set<StandardOpenOption> CREATE =
-            Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
-    private static final Set<StandardOpenOption> CREATE_NEW =
-            Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
-
     private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
     /** Types that have no sparse files, or may have none, so that a mapping would allocate a whole segment. */
     private static final Set<String> NOT_SPARSE =
@@ -53,10 +51,10 @@ public final class SystemFileSystem implements FileSystem {
     @Override
     public FileHandle open(Path path, OpenMode mode) throws IOException {
         final Set<StandardOpenOption> options = switch (mode) {
-            case READ -> READ;
-            case WRITE -> WRITE;
-            case CREATE -> CREATE;
-            case CREATE_NEW -> CREATE_NEW;
+            case READ -> Set.of(READ);
+            case WRITE -> Set.of(READ, WRITE);
+            case CREATE -> Set.of(READ, WRITE, CREATE);
+            case CREATE_NEW -> Set.of(READ, WRITE, CREATE_NEW);
         };
         try {
             final FileChannel channel = OsErrors.open(path, () -> FileChannel.open(path, options));
@@ -171,7 +169,7 @@ public final class SystemFileSystem implements FileSystem {
         }
         // Unlike a FileChannel, this channel ignores interrupts. Its fsync runs on the calling thread.
         try (AsynchronousFileChannel channel =
-                OsErrors.open(directory, () -> AsynchronousFileChannel.open(directory, StandardOpenOption.READ))) {
+                OsErrors.open(directory, () -> AsynchronousFileChannel.open(directory, READ))) {
             channel.force(true);
         }
     }
@@ -195,21 +193,16 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public String bootId() {
-        final String text = textOf(BOOT_ID);
-        return text == null ? "" : text.strip();
+        try {
+            return Files.readString(BOOT_ID, StandardCharsets.UTF_8).strip();
+        } catch (final IOException e) {
+            return "";
+        }
     }
 
     @Override
     public String mountId(Path directory) {
         return new MountIdentity(Path.of("/")).of(directory);
-    }
-
-    private static @Nullable String textOf(Path path) {
-        try {
-            return Files.readString(path, StandardCharsets.UTF_8);
-        } catch (final IOException e) {
-            return null;
-        }
     }
 
     @Override

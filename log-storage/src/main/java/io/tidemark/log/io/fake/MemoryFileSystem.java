@@ -213,27 +213,22 @@ public final class MemoryFileSystem implements FileSystem {
         entriesOf(to.getParent());
         remove(from);
         add(to, node);
-        if (node.entries != null) {
-            for (final Path entry : List.copyOf(node.entries.keySet())) {
-                moved(node, entry, to.resolve(String.valueOf(entry.getFileName())));
-            }
-        }
+        moveEntries(node, to);
     }
 
     /** Updates the paths below a renamed directory. */
-    private void moved(Node dir, Path from, Path to) {
-        final Map<Path, Node> entries = dir.entries;
-        final Node node = nodes.remove(from);
-        if (entries == null || node == null) {
-            throw new IllegalStateException("no such entry: path=" + from);
-        }
-        entries.remove(from);
-        entries.put(to, node);
-        nodes.put(to, node);
-        if (node.entries != null) {
-            for (final Path entry : List.copyOf(node.entries.keySet())) {
-                moved(node, entry, to.resolve(String.valueOf(entry.getFileName())));
-            }
+    private void moveEntries(Node node, Path directory) {
+        final Map<Path, Node> entries = node.entries;
+        if (entries != null) {
+            final Map<Path, Node> before = new TreeMap<>(entries);
+            entries.clear();
+            before.forEach((from, child) -> {
+                final Path to = directory.resolve(String.valueOf(from.getFileName()));
+                nodes.remove(from);
+                nodes.put(to, child);
+                entries.put(to, child);
+                moveEntries(child, to);
+            });
         }
     }
 
