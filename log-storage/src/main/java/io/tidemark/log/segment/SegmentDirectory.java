@@ -5,6 +5,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.WholeTransfer;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
@@ -241,17 +242,7 @@ public record SegmentDirectory(
         try (FileHandle source = fileSystem.open(from, OpenMode.READ);
                 FileHandle target = fileSystem.open(to, OpenMode.CREATE)) {
             target.truncate(0);
-            int at = 0;
-            while (at < sizeBytes) {
-                chunk.clear().limit(Math.min(COPY_BYTES, sizeBytes - at));
-                final int n = source.read(chunk, at);
-                if (n == 0) {
-                    throw new IOException("segment file is shorter than its live part: file=" + from + ", position="
-                            + at + ", expectedBytes=" + sizeBytes);
-                }
-                target.write(chunk.flip(), at);
-                at += n;
-            }
+            WholeTransfer.copy(source, from, 0, sizeBytes, target, chunk);
             target.force();
         }
     }

@@ -2,9 +2,9 @@ package io.tidemark.log.segment;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.WholeTransfer;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -67,26 +67,11 @@ final class SegmentFile {
     FileHandle beginForce() throws IOException {
         if (doubtFrom < doubtTo) {
             try (PooledBuffer chunk = PooledBuffer.acquire()) {
-                storeAgain(chunk.bytes());
+                // The same bytes, in place: readers and leases see no difference.
+                WholeTransfer.copy(open(), path(), doubtFrom, doubtTo, open(), chunk.bytes());
             }
+            doubtFrom = doubtTo;
         }
         return open().retain();
-    }
-
-    /** The same bytes, in place: readers and leases see no difference. */
-    private void storeAgain(ByteBuffer chunk) throws IOException {
-        final FileHandle file = open();
-        int at = doubtFrom;
-        while (at < doubtTo) {
-            chunk.clear().limit(Math.min(chunk.capacity(), doubtTo - at));
-            final int n = file.read(chunk, at);
-            if (n == 0) {
-                throw new IOException("segment file became shorter: file=" + path() + ", position=" + at
-                        + ", expectedBytes=" + doubtTo);
-            }
-            file.write(chunk.flip(), at);
-            at += n;
-        }
-        doubtFrom = doubtTo;
     }
 }

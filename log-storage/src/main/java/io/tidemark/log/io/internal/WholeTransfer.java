@@ -1,7 +1,9 @@
 package io.tidemark.log.io.internal;
 
+import io.tidemark.log.io.FileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 
 /**
  * Repeats a read or write that the operating system completed only in part. Stateless.
@@ -41,5 +43,22 @@ public final class WholeTransfer {
             }
         }
         return buffer.position() - start;
+    }
+
+    /**
+     * Writes a range of a segment file to the same positions of a target, which may be that file.
+     *
+     * @param path names the source in an error
+     * @param chunk holds the bytes in between
+     */
+    public static void copy(FileHandle source, Path path, int from, int to, FileHandle target, ByteBuffer chunk)
+            throws IOException {
+        for (int at = from; at < to; at += chunk.limit()) {
+            if (source.read(chunk.clear().limit(Math.min(chunk.capacity(), to - at)), at) == 0) {
+                throw new IOException(
+                        "segment file ends too early: file=" + path + ", position=" + at + ", expectedBytes=" + to);
+            }
+            target.write(chunk.flip(), at);
+        }
     }
 }
