@@ -3,6 +3,7 @@ package io.tidemark.log.recovery;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.WholeTransfer;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import java.io.IOException;
@@ -23,18 +24,7 @@ public final class SuspectPages {
         for (int i = view.floor(fromOffset); i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
             try (FileHandle file = fileSystem.open(segment.path(), OpenMode.WRITE)) {
-                final int size = segment.size();
-                int at = 0;
-                while (at < size) {
-                    chunk.clear().limit(Math.min(chunk.capacity(), size - at));
-                    final int n = file.read(chunk, at);
-                    if (n == 0) {
-                        throw new IOException("segment file ends too early: file=" + segment.path() + ", position=" + at
-                                + ", expectedBytes=" + size);
-                    }
-                    file.write(chunk.flip(), at);
-                    at += n;
-                }
+                WholeTransfer.copy(file, segment.path(), 0, segment.size(), file, chunk);
                 file.force();
             }
         }
