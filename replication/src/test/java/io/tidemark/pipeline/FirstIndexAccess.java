@@ -59,7 +59,7 @@ public class FirstIndexAccess {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return new SegmentDirectory(files, directory, new MappingCache(1, 1), 4096, 1);
+        return new SegmentDirectory(files, directory, new MappingCache(1, 1, true), 4096, 1);
     }
 
     /** 0 for the last entry of the file, 1 for the new one, another number for a wrong one. */

@@ -1,6 +1,5 @@
 package io.tidemark.log.read;
 
-import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.archive.remote.RemoteReader;
@@ -90,7 +89,7 @@ final class TimestampSearch {
     private void findFirst(Batches batches, long timestamp) {
         final Segment segment = batches.segment;
         final DirectBuffer buffer = batches.buffer;
-        final long older = segment.offsetBelow(timestamp);
+        final long older = segment.timesForReader().floorBelow(timestamp);
         batches.seek(segment.baseOffset() + (older == TimeIndex.NO_ENTRY || !segment.hasAllTimes() ? 0 : older + 1));
         while (foundOffset < 0 && batches.hasNext()) {
             final int at = batches.next();
@@ -197,10 +196,7 @@ final class TimestampSearch {
                         ? first
                         : BatchDescriptor.NO_OFFSET;
             } catch (final InvalidBatchException e) {
-                throw new CorruptLogException(
-                        "records cannot be parsed: file=" + segment.path() + ", position=" + at + ", problem="
-                                + e.getMessage() + Segment.ADVICE,
-                        e);
+                throw Segment.corrupt("file=" + segment.path() + ", position=" + at, e);
             }
         }
     }

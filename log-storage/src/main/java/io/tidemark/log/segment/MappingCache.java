@@ -34,10 +34,6 @@ public final class MappingCache {
     private volatile boolean isEnlarging;
     private int ticks;
 
-    public MappingCache(int mappingsMax, long indexBytesMax) {
-        this(mappingsMax, indexBytesMax, true);
-    }
-
     /** Unless {@code canMap}, the limit applies to files open for readers, and is at most an eighth of all. */
     public MappingCache(int mappingsMax, long indexBytesMax, boolean canMap) {
         this.canMap = canMap;
@@ -133,13 +129,10 @@ public final class MappingCache {
         mapped.remove(segment);
         mapped.add(segment);
         long bytes = cachedIndexBytes();
-        List<Segment> victims = List.of();
+        final List<Segment> victims = new ArrayList<>();
         while (mapped.size() > 1 && (mapped.size() > mappingsMax || bytes > indexBytesMax)) {
             final Segment victim = mapped.remove(oldest());
             bytes -= victim.indexBytes();
-            if (victims.isEmpty()) {
-                victims = new ArrayList<>();
-            }
             victims.add(victim);
         }
         return victims;

@@ -77,15 +77,7 @@ public final class OffsetIndex {
             low = relativeOffset(entries.get(below)) <= relativeOffset ? below : low;
             high = relativeOffset(entries.get(above)) > relativeOffset ? above : high;
         }
-        while (low <= high) {
-            final int middle = (low + high) >>> 1;
-            if (relativeOffset(entries.get(middle)) <= relativeOffset) {
-                low = middle + 1;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return high < 0 ? NO_ENTRY : entries.get(high);
+        return entry(lastUpTo(relativeOffset, Integer.SIZE, low, high));
     }
 
     /**
@@ -94,29 +86,38 @@ public final class OffsetIndex {
      * @return an entry or {@link #NO_ENTRY}
      */
     public long floorByPosition(long position) {
-        final int n = entryCount();
-        int low = 0;
-        int high = n - 1;
+        return entry(lastUpTo(position, 0, 0, entryCount() - 1));
+    }
+
+    /** Returns the first entry above a position, or {@link #NO_ENTRY}. */
+    long higherByPosition(int position) {
+        final int last = entryCount() - 1;
+        final int below = lastUpTo(position, 0, 0, last);
+        return below < last ? entries.get(below + 1) : NO_ENTRY;
+    }
+
+    /**
+     * Returns the number of the last entry in a range whose offset or position is at most a limit, or the number before
+     * the range.
+     *
+     * @param shift moves that half of an entry into the lower bits
+     */
+    private int lastUpTo(long limit, int shift, int first, int last) {
+        int low = first;
+        int high = last;
         while (low <= high) {
             final int middle = (low + high) >>> 1;
-            if (position(entries.get(middle)) <= position) {
+            if ((int) (entries.get(middle) >>> shift) <= limit) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
             }
         }
-        return high < 0 ? NO_ENTRY : entries.get(high);
+        return high;
     }
 
-    /** Returns the first entry above a position, or {@link #NO_ENTRY}. Only for corrupt segments: it is slow. */
-    long higherByPosition(int position) {
-        final int n = entryCount();
-        for (int i = 0; i < n; i++) {
-            if (position(entries.get(i)) > position) {
-                return entries.get(i);
-            }
-        }
-        return NO_ENTRY;
+    private long entry(int number) {
+        return number < 0 ? NO_ENTRY : entries.get(number);
     }
 
     OffsetIndex copyUpTo(int sizeBytes, IndexMemory memory) {

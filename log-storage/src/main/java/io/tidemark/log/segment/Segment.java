@@ -330,21 +330,21 @@ public final class Segment {
      */
     public void suspendReads() {
         if (source != null) {
-            source.suspend();
+            source.enter(SegmentSource.State.SUSPENDED);
         }
     }
 
     /** Ends all reads from the file. The log must be closed or have a view without this segment. */
     public void endReads() {
         if (source != null) {
-            source.end();
+            source.enter(SegmentSource.State.ENDED);
         }
     }
 
     /** Reverts {@link #hold()} on a closed segment that keeps its file after all. */
     public void cancelHold() {
         if (source != null) {
-            source.cancelHold();
+            source.enter(SegmentSource.State.NAMED);
         }
         synchronized (this) {
             held = false;
@@ -500,11 +500,6 @@ public final class Segment {
     public long entryAtPosition(DirectBuffer buffer, long position, int limit) {
         final long entry = indexForReader().floorByPosition(position);
         return entry != OffsetIndex.NO_ENTRY && isSound(buffer, entry, limit) ? entry : OffsetIndex.NO_ENTRY;
-    }
-
-    /** See {@link TimeIndex#floorBelow}. Requires a lease. */
-    public long offsetBelow(long timestamp) {
-        return timesForReader().floorBelow(timestamp);
     }
 
     /** Requires a lease for as long as the index is used. */

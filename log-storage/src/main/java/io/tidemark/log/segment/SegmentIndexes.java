@@ -62,18 +62,11 @@ final class SegmentIndexes {
             return known;
         }
         synchronized (segment) {
-            OffsetIndex current = offsets;
-            if (current == null && segment.isHeld()) {
-                return directory.newOffsetIndex();
+            if (offsets == null && !segment.isHeld()) {
+                offsets = directory.readIndex(segment.baseOffset(), segment.size());
             }
-            if (current == null) {
-                current = directory.readIndex(segment.baseOffset(), segment.size());
-                if (current == null) {
-                    return rebuild();
-                }
-                offsets = current;
-            }
-            return current;
+            final OffsetIndex current = offsets;
+            return current != null ? current : rebuild();
         }
     }
 

@@ -1,6 +1,5 @@
 package io.tidemark.log.segment;
 
-import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
@@ -17,7 +16,7 @@ final class SegmentSource {
     /** Bounds the direct buffer that the JDK keeps per thread for reads into the heap. */
     private static final int READ_BYTES_MAX = 128 << 10;
 
-    private enum State {
+    enum State {
         /** The file is opened by its name. */
         NAMED,
         /** The file stays open, because it may be renamed. */
@@ -50,7 +49,7 @@ final class SegmentSource {
             final FileHandle file = open();
             try {
                 if (file.read(into.slice(into.position() + done, bytes), position + done) < bytes) {
-                    throw tooShort(file.size());
+                    throw Segment.tooShort(segment.path(), file.size(), segment.size());
                 }
                 done += bytes;
             } catch (final IOException e) {
@@ -98,10 +97,6 @@ final class SegmentSource {
         }
     }
 
-    private CorruptLogException tooShort(long fileBytes) {
-        return Segment.tooShort(segment.path(), fileBytes, segment.size());
-    }
-
     private StorageException unreadable(IOException cause) {
         return new StorageException("segment cannot be read: file=" + segment.path() + "; check the disk", cause);
     }
@@ -113,18 +108,6 @@ final class SegmentSource {
         }
     }
 
-    synchronized void cancelHold() {
-        enter(State.NAMED);
-    }
-
-    synchronized void suspend() {
-        enter(State.SUSPENDED);
-    }
-
-    synchronized void end() {
-        enter(State.ENDED);
-    }
-
     /** Closes the file until the next read, unless it is held. */
     synchronized void rest() {
         if (state == State.NAMED) {
@@ -132,7 +115,8 @@ final class SegmentSource {
         }
     }
 
-    private synchronized void enter(State next) {
+    /** Closes the file, and changes the state unless the reads have ended. */
+    synchronized void enter(State next) {
         if (state != State.ENDED) {
             state = next;
             notifyAll();

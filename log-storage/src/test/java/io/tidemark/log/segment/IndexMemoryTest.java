@@ -94,7 +94,7 @@ class IndexMemoryTest {
                 .batchBytesMax(1000)
                 .indexIntervalBytes(1)
                 .build();
-        final MappingCache cache = new MappingCache(1, 0);
+        final MappingCache cache = new MappingCache(1, 0, true);
         final SegmentDirectory segments =
                 new SegmentDirectory(new SystemFileSystem(), directory.resolve("log-0"), cache, 1 << 20, 1);
         long second = 0;

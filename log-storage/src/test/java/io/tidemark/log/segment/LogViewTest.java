@@ -11,8 +11,8 @@ class LogViewTest {
     // ST-25: the size of a log is summed in 64 bits.
     @Test
     void shouldSumTheSizesOfManyGibibytes() {
-        final SegmentDirectory directory =
-                new SegmentDirectory(new MemoryFileSystem(0), Path.of("/large"), new MappingCache(1, 1), 4096, 4096);
+        final SegmentDirectory directory = new SegmentDirectory(
+                new MemoryFileSystem(0), Path.of("/large"), new MappingCache(1, 1, true), 4096, 4096);
         for (final int count : new int[] {5, 3000}) {
             final Segment[] segments = new Segment[count];
             for (int i = 0; i < count; i++) {
