@@ -58,7 +58,7 @@ public final class ReverseCursor {
         search = new BackwardSearch(source);
         firstOffset = source.check(offset, true);
         if (offset < firstOffset || offset > source.endOffset()) {
-            throw source.outOfRange(offset);
+            throw new OffsetOutOfRangeException(source.name(), offset, firstOffset, source.endOffset());
         }
         position = offset;
         copiedFrom = offset;
@@ -81,7 +81,7 @@ public final class ReverseCursor {
                 return Optional.empty();
             }
             if (position <= start) {
-                throw source.outOfRange(position - 1);
+                throw new OffsetOutOfRangeException(source.name(), position - 1, start, source.endOffset());
             }
             if (!copied.isEmpty() && copied.getLast().offset() >= start) {
                 final Optional<LogRecord> record = Optional.of(copied.getLast());

@@ -1,6 +1,5 @@
 package io.tidemark.log.tail;
 
-import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.read.TransactionMarkers;
 import org.agrona.DirectBuffer;
 
@@ -21,8 +20,6 @@ public interface BatchSource extends TransactionMarkers.Source {
     long check(long offset, boolean mustBeCurrent);
 
     long endOffset();
-
-    OffsetOutOfRangeException outOfRange(long offset);
 
     /** Returns the name of the log for error messages. */
     String name();

@@ -65,11 +65,6 @@ public final class DirectoryBatches implements BatchSource {
     }
 
     @Override
-    public OffsetOutOfRangeException outOfRange(long offset) {
-        return new OffsetOutOfRangeException(name, offset, reader.startOffset(), endOffset());
-    }
-
-    @Override
     public String name() {
         return name;
     }

@@ -1,7 +1,6 @@
 package io.tidemark.log.tail;
 
 import io.tidemark.log.InvalidBatchException;
-import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.memory.Buffers;
@@ -91,12 +90,6 @@ public final class OpenLogBatches implements BatchSource {
     @Override
     public long endOffset() {
         return segments.view().endOffset();
-    }
-
-    @Override
-    public OffsetOutOfRangeException outOfRange(long offset) {
-        final LogView view = segments.view();
-        return new OffsetOutOfRangeException(name(), offset, segments.startOffset(), view.endOffset());
     }
 
     @Override

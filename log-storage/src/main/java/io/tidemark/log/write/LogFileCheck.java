@@ -106,23 +106,21 @@ public final class LogFileCheck {
 
     /** Throws if the active segment is not the log's own. The owner calls this before it opens or leaves one. */
     public void requireActive() {
-        try {
-            final Claim claim = active;
-            if (claim != null && isReplaced(claim)) {
-                throw claim.lose();
-            }
-        } catch (final LostException e) {
-            lose(e);
+        final Claim claim = replacedActive();
+        if (claim != null) {
+            lose(claim.lose());
             status.requireWritable();
         }
     }
 
-    private boolean isReplaced(Claim claim) {
+    /** Returns the claim of the active segment if its file was deleted or replaced, and otherwise null. */
+    private @Nullable Claim replacedActive() {
+        final Claim claim = active;
         try {
-            return claim.isReplaced(hasWriter.getAsBoolean());
+            return claim != null && claim.isReplaced(hasWriter.getAsBoolean()) ? claim : null;
         } catch (final IOException e) {
             // An error is no evidence of a replacement.
-            return false;
+            return null;
         }
     }
 
@@ -139,11 +137,11 @@ public final class LogFileCheck {
     public void check(long nowMs) {
         try {
             ownership.requireLog(directory(), nowMs);
-            if (isActiveReplaced()) {
+            if (replacedActive() != null) {
                 // A truncation changes files before the view, under this lock.
                 synchronized (status.flushLock()) {
-                    final Claim claim = active;
-                    if (status.isUsable() && claim != null && isReplaced(claim)) {
+                    final Claim claim = status.isUsable() ? replacedActive() : null;
+                    if (claim != null) {
                         throw claim.lose();
                     }
                 }
@@ -155,17 +153,12 @@ public final class LogFileCheck {
         }
     }
 
-    private boolean isActiveReplaced() {
-        final Claim claim = active;
-        return claim != null && isReplaced(claim);
-    }
-
     /** The check before a close. Requires the flush lock, and that the owner has stopped. */
     public void checkAtClose() {
         try {
             ownership.requireParentOf(segments.view().active().path());
-            final Claim claim = active;
-            if (!status.isFailed() && claim != null && isReplaced(claim)) {
+            final Claim claim = status.isFailed() ? null : replacedActive();
+            if (claim != null) {
                 throw claim.lose();
             }
         } catch (final LostException e) {
