@@ -65,6 +65,15 @@ public final class TruncationHistory {
                 .orElse(Long.MAX_VALUE);
     }
 
+    /** Returns the generation of the last truncation that another history has too, or 0. */
+    public long lastSharedWith(TruncationHistory other) {
+        return entries.stream()
+                .filter(other.entries::contains)
+                .mapToLong(Entry::generation)
+                .max()
+                .orElse(0);
+    }
+
     /** Adds a truncation. Beyond the size limit the two oldest entries merge, which can only report too much. */
     public TruncationHistory with(long endOffset) {
         final long generation = generation() + 1;
