@@ -605,6 +605,65 @@ class BackupTest {
         }
     }
 
+    // A run that is interrupted after it has copied a log leaves the previous meta.properties.
+    @Test
+    void shouldNotFollowATruncationAgainAfterAnInterruptedRun() throws IOException {
+        final Path older = root.resolve("older");
+        try (Log log = Log.openSingleWriter(source, SMALL)) {
+            append(log, "a", 3);
+            log.backup(backup);
+            log.truncateTo(1);
+            append(log, "b", 3);
+        }
+        copy(source, older);
+        final String meta = Files.readString(backup.resolve("meta.properties"));
+        try (Log log = Log.openSingleWriter(source, SMALL)) {
+            append(log, "b", 2);
+            log.backup(backup);
+            Files.writeString(backup.resolve("meta.properties"), meta);
+
+            assertRejected(StorageException.class, "older than its backup", () -> Log.backup(older, backup));
+            assertHolds(records(log), backup);
+            assertEquals(6, log.backup(backup).endOffset());
+        }
+    }
+
+    // The recoveries of both directories have the same generation, and compaction leaves no batch to compare.
+    @Test
+    void shouldTellACompactedLogFromItsOlderCopyAfterACrash() {
+        final LogConfig config =
+                SMALL.toBuilder().cleanupPolicy(CleanupPolicy.COMPACT).build();
+        final Path older = root.resolve("older");
+        final LogStore killed = LogStore.open(source, LogStoreConfig.defaults());
+        final Log before = killed.openShared("log", config);
+        overwrite(before, 2);
+        before.flush();
+        copy(source, older);
+        overwrite(before, 2);
+        killed.abandon();
+
+        try (Log log = Log.openSingleWriter(source, config);
+                Log restored = Log.openSingleWriter(older, config)) {
+            overwrite(log, 2);
+            log.backup(backup);
+            overwrite(restored, 8);
+            restored.compact();
+            assertRejected(StorageException.class, "has lost records", () -> restored.backup(backup));
+            assertHolds(records(log), backup);
+
+            overwrite(log, 4);
+            log.compact();
+            log.backup(backup);
+            assertHolds(records(log), backup);
+        }
+    }
+
+    private static void overwrite(Log log, int count) {
+        for (int i = 0; i < count; i++) {
+            log.append(new byte[1], new byte[1]);
+        }
+    }
+
     @Test
     void shouldFollowATruncationThatACrashHasFollowed() {
         final LogStore killed = LogStore.open(source, LogStoreConfig.defaults());

@@ -4,6 +4,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.backup.BackupDirectory.End;
 import io.tidemark.log.backup.SegmentCopier.Point;
 import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
@@ -46,6 +47,10 @@ final class SegmentUpdate {
     private final Path directory;
     private final End previous;
     private final SegmentCopier copier;
+    /** The truncations that the log had at the previous backup. */
+    private final TruncationHistory heldTruncations;
+
+    private final boolean isUnfinished;
     private final NavigableMap<Long, Part> held = new TreeMap<>();
     /** The temporary files of earlier captures. */
     private final Map<Long, Part> staged = new HashMap<>();
@@ -55,6 +60,8 @@ final class SegmentUpdate {
         this.directory = directory;
         this.previous = previous;
         this.copier = copier;
+        heldTruncations = TruncationHistory.read(fileSystem, directory);
+        isUnfinished = fileSystem.exists(LogFile.RESTORING.in(directory));
         final List<Path> files = fileSystem.list(directory);
         long nextBase = SegmentCopier.NO_NEXT;
         for (int i = files.size() - 1; i >= 0; i--) {
@@ -79,9 +86,7 @@ final class SegmentUpdate {
 
     private Point endOfLast(Path file, long base) throws IOException {
         final int size = sizeOf(file, base);
-        if (base == previous.lastBase()
-                && size == previous.lastSizeBytes()
-                && !fileSystem.exists(LogFile.RESTORING.in(directory))) {
+        if (base == previous.lastBase() && size == previous.lastSizeBytes() && !isUnfinished) {
             return new Point(size, previous.offset());
         }
         try (FileHandle handle = fileSystem.open(file, OpenMode.READ)) {
@@ -208,12 +213,13 @@ final class SegmentUpdate {
 
     /**
      * Whether the new segments still have the records of the previous backup, apart from those that the application has
-     * deleted, compacted or truncated. It compares the last batch that both should have.
+     * deleted, compacted or truncated. It compares the last batch that both should have. Without such a batch, no
+     * recovery that is new to the backup may have ended below it. An older copy of the log can repeat a generation.
      */
     boolean areContinuedBy(LogCapture log, NavigableMap<Long, Part> parts) throws IOException {
         final long heldEnd =
                 held.isEmpty() ? 0 : held.lastEntry().getValue().end().offset();
-        final long keptEnd = Math.min(heldEnd, log.lowestRequestedEndSince(previous.generation()));
+        final long keptEnd = Math.min(heldEnd, requestedEnd(log));
         if (parts.lastEntry().getValue().end().offset() < keptEnd) {
             return false;
         }
@@ -229,7 +235,16 @@ final class SegmentUpdate {
         final OptionalInt now = checksumBelow(next.getValue(), keptEnd);
         return before.isPresent() && now.isPresent()
                 ? before.equals(now)
-                : log.truncations().lowestEndSince(previous.generation()) >= keptEnd;
+                : log.truncations().lowestEndSince(log.truncations().lastSharedWith(heldTruncations)) >= keptEnd;
+    }
+
+    /**
+     * Returns the lowest end of the requested truncations that the backup has yet to follow. After an interrupted run,
+     * a backup that opens may be newer than {@link #previous}, and an unfinished one older than its own history.
+     */
+    private long requestedEnd(LogCapture log) throws IOException {
+        final long followed = isUnfinished ? 0 : log.truncations().lastSharedWith(heldTruncations);
+        return log.lowestRequestedEndSince(Math.max(previous.generation(), followed));
     }
 
     /** Returns that of the batch before an offset, unless that batch is compacted, salvaged or corrupt. */
@@ -294,7 +309,7 @@ final class SegmentUpdate {
         @Override
         public void lost(long fromOffset, long nextOffset) throws IOException {
             final long from = Math.max(fromOffset, log.startOffset());
-            final long next = Math.min(nextOffset, log.lowestRequestedEndSince(previous.generation()));
+            final long next = Math.min(nextOffset, requestedEnd(log));
             if (from < next) {
                 requireNotHeld(from, next);
             }
