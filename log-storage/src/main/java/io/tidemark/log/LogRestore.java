@@ -95,7 +95,7 @@ final class LogRestore {
             store.life().recordFeature(LogFeature.ARCHIVE);
             new RemoteFile(location, 0, manifest, Home.of(fileSystem, directory).closed(true), Standing.OWNER)
                     .write(fileSystem, directory);
-            final RemoteSummary restored = summaryOf(location, manifest).checked(verifiedBytes, lostOffsets);
+            final RemoteSummary restored = summaryOf(location, manifest, null, verifiedBytes, lostOffsets);
             finish(
                     restored,
                     SettingsFile.apply(manifest.settings(), LogConfig.builder())
@@ -161,8 +161,7 @@ final class LogRestore {
             final RemoteSummary copied;
             try (Log log = begin()) {
                 download(log, manifest, manifest.startOffset(), endOffset);
-                copied = summaryOf(location, manifest, log.logStartOffset(), log.logEndOffset(), log.sizeBytes())
-                        .checked(verifiedBytes, lostOffsets);
+                copied = summaryOf(location, manifest, log, verifiedBytes, lostOffsets);
             }
             // Values from the old objects could lack their tombstones from the new ones.
             if (!current.get()
@@ -180,28 +179,23 @@ final class LogRestore {
         }
     }
 
-    static RemoteSummary summaryOf(String location, Manifest manifest) {
-        return summaryOf(
-                location,
-                manifest,
-                manifest.startOffset(),
-                manifest.endOffset(),
-                manifest.contents().bytes());
-    }
-
-    private static RemoteSummary summaryOf(
-            String location, Manifest manifest, long startOffset, long endOffset, long sizeBytes) {
+    /** Describes a copy of an archive, or without one the archive itself. */
+    static RemoteSummary summaryOf(String location, Manifest manifest, @Nullable Log copy, long verified, long lost) {
+        final long endOffset = copy == null ? manifest.endOffset() : copy.logEndOffset();
+        final long sizeBytes = copy == null ? manifest.contents().bytes() : copy.sizeBytes();
         final Map<String, Long> positions = new TreeMap<>(manifest.positions());
         positions.replaceAll((name, offset) -> Math.min(offset, endOffset));
         return new RemoteSummary(
                 location,
-                startOffset,
+                copy == null ? manifest.startOffset() : copy.logStartOffset(),
                 endOffset,
                 sizeBytes,
                 Instant.ofEpochMilli(manifest.clock().wallMs()),
                 manifest.writer().generation(),
                 manifest.settings(),
-                positions);
+                positions,
+                Math.min(verified, sizeBytes),
+                lost);
     }
 
     private RemoteStoreException changed(@Nullable Throwable cause) {
@@ -274,10 +268,8 @@ final class LogRestore {
                 }
             }
         }
-        final int epoch = manifest.contents().last().leaderEpoch();
         if (endOffset == manifest.endOffset() && log.logEndOffset() < endOffset) {
-            // Compaction has removed the last records, whose offsets must not be reused.
-            final byte[] empty = LostBatch.encodeEmpty(endOffset - 1, endOffset, Math.max(0, epoch));
+            final byte[] empty = manifest.emptyLastBatch();
             log.appendReplicated(Buffers.wrap(empty), 0, empty.length, Integer.MAX_VALUE);
         }
         log.deleteRecordsBefore(Math.min(start, log.logEndOffset()));

@@ -82,7 +82,7 @@ public final class RemoteLog implements AutoCloseable {
         final Manifest manifest = manifest();
         try {
             final OffsetRanges lost = Audit.readLost(access.store()).from(manifest.startOffset());
-            return LogRestore.summaryOf(location, manifest).checked(0, lost.count());
+            return LogRestore.summaryOf(location, manifest, null, 0, lost.count());
         } catch (final IOException e) {
             throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
         }

@@ -49,18 +49,4 @@ public record RemoteSummary(
             Map<String, Long> positions) {
         this(location, startOffset, endOffset, sizeBytes, updated, generation, settings, positions, 0, 0);
     }
-
-    RemoteSummary checked(long verified, long lost) {
-        return new RemoteSummary(
-                location,
-                startOffset,
-                endOffset,
-                sizeBytes,
-                updated,
-                generation,
-                settings,
-                positions,
-                Math.min(verified, sizeBytes),
-                lost);
-    }
 }

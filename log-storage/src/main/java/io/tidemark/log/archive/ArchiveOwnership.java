@@ -22,7 +22,6 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.state.LogSegments;
-import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.RemoteRange;
 import java.io.IOException;
@@ -44,13 +43,14 @@ public final class ArchiveOwnership {
 
     private static final long COPY_WAIT_NS = 30_000_000_000L;
 
+    private final OpenLog log;
     private final FileSystem fileSystem;
     private final Path directory;
     private final LogStatus status;
     private final LogSegments segments;
-    private final LogSettings settings;
     private final RemoteRange remote;
     private final RemoteAccess access;
+    private final UploadSource source;
     private final CatchUp catchUp;
     private final String location;
     private final @Nullable RemoteFile known;
@@ -62,17 +62,18 @@ public final class ArchiveOwnership {
     private volatile boolean isSettled;
     private @Nullable WriterFencedException fence;
 
-    ArchiveOwnership(OpenLog log, UUID topicId, @Nullable RemoteFile found, RemoteAccess access, CatchUp catchUp)
+    ArchiveOwnership(OpenLog log, UUID topicId, @Nullable RemoteFile found, RemoteAccess access, UploadSource source)
             throws IOException {
         fileSystem = log.owners().context().files().fileSystem();
         directory = log.owners().context().files().directory();
         status = log.owners().status();
         segments = log.owners().segments();
-        settings = log.owners().settings();
         remote = segments.remote();
         location = log.config().remote().location();
         this.access = access;
-        this.catchUp = catchUp;
+        this.log = log;
+        this.source = source;
+        catchUp = new CatchUp(log, source, access.store(), access::reader);
         final Origin origin = found == null ? Origin.ORIGINAL : Home.originOf(fileSystem, directory, found);
         known = found == null ? null : beginRun(found, origin);
         final Standing standing = known == null ? Standing.OWNER : known.standing();
@@ -155,7 +156,7 @@ public final class ArchiveOwnership {
 
     private Manifest.@Nullable Stored resumeNow() {
         try {
-            return new Reclaim(claim, catchUp.in(claim.store(), access::reader)).resume();
+            return new Reclaim(claim, catchUp).resume();
         } catch (final WriterFencedException e) {
             fenced(e);
         } catch (final IOException | StorageException e) {
@@ -173,7 +174,7 @@ public final class ArchiveOwnership {
             rejectArchivedOffsets(fence);
         }
         final long timeoutNs =
-                TimeUnit.NANOSECONDS.convert(settings.config().remote().remoteTimeout());
+                TimeUnit.NANOSECONDS.convert(log.config().remote().remoteTimeout());
         remote.gate().startWaiting(Math.min(timeoutNs, mayBeOlder ? COPY_WAIT_NS : ORIGINAL_WAIT_NS));
     }
 
@@ -207,7 +208,7 @@ public final class ArchiveOwnership {
                 return claimWithoutFile(found, wasUsed);
             }
             try (FormerLocation former = new FormerLocation(known, fileSystem)) {
-                final Reclaim reclaim = new Reclaim(claim, catchUp.in(claim.store(), former::reader));
+                final Reclaim reclaim = new Reclaim(claim, new CatchUp(log, source, claim.store(), former::reader));
                 return found == null ? fork(reclaim, known) : move(reclaim, found.manifest(), known, former);
             }
         } catch (final IOException e) {
@@ -226,11 +227,10 @@ public final class ArchiveOwnership {
             Audit.requireAll(claim.store(), found.manifest());
         }
         access.probe(claim.run());
-        final Reclaim.Directory log = catchUp.in(claim.store(), access::reader);
         try {
             return found == null
-                    ? claim.create(log.state())
-                    : claim.resume(null, segments.view().endOffset(), log::state, log);
+                    ? claim.create(catchUp.state())
+                    : claim.resume(null, segments.view().endOffset(), catchUp::state, catchUp);
         } catch (final FencedException e) {
             // Without its own manifest, the log has nothing to reclaim the archive with.
             throw claim.foreign();
@@ -295,10 +295,7 @@ public final class ArchiveOwnership {
     /** Claims the archive for the uploader. */
     Manifest.Stored resume() throws IOException {
         final Manifest.Stored claimed = claim.resume(
-                remote.file().manifest(),
-                Math.max(caughtUpEnd, segments.recoveredEnd()),
-                catchUp.source()::state,
-                catchUp.source());
+                remote.file().manifest(), Math.max(caughtUpEnd, segments.recoveredEnd()), source::state, source);
         isSettled = true;
         remote.gate().rejectBelow(0, null);
         return claimed;
@@ -336,7 +333,7 @@ public final class ArchiveOwnership {
                     + " a separate log, run 'tidemark remote detach' or ArchiveAdmin.detach; to replace the original,"
                     + " close it, move it to another path and reclaim this copy again");
         }
-        final Reclaim reclaim = new Reclaim(claim, catchUp.in(claim.store(), access::reader));
+        final Reclaim reclaim = new Reclaim(claim, catchUp);
         final Manifest.Stored claimed;
         try {
             claimed = reclaim.run(others);

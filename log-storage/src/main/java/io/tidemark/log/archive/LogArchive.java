@@ -79,7 +79,7 @@ public final class LogArchive implements Archive {
                 storeKey);
         source = new UploadSource(owners, log.reader(), positionsDirectory);
         progress = new UploadProgress(owners);
-        ownership = new ArchiveOwnership(log, topicId, known, access, new CatchUp(log, source, positionsDirectory));
+        ownership = new ArchiveOwnership(log, topicId, known, access, source);
         audit = new ArchiveAudit(segments, source, progress, access.reader().store());
         rounds = new UploadRounds(log, source, progress, ownership.claim(), access.pace(), audit.auditor());
     }

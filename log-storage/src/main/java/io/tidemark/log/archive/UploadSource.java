@@ -8,7 +8,6 @@ import io.tidemark.log.archive.upload.Manifest;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SettingsFile;
-import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.RetentionRules;
@@ -24,7 +23,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Shows a log to its uploader. Thread-safe. */
@@ -49,6 +47,10 @@ final class UploadSource implements Supplier<BatchInput> {
         progress = owners.progress();
         this.reader = reader;
         positions = new PositionsFile(context.files().fileSystem(), positionsDirectory);
+    }
+
+    PositionsFile positions() {
+        return positions;
     }
 
     /** Returns the log's state for a step that uploads no record. */
@@ -97,19 +99,6 @@ final class UploadSource implements Supplier<BatchInput> {
 
     @Override
     public BatchInput get() {
-        final SliceLease slice = new SliceLease();
-        return new BatchInput() {
-            @Override
-            public @Nullable DirectBuffer read(long offset) {
-                return reader.read(offset, READ_BYTES, Long.MAX_VALUE, slice)
-                        ? Buffers.wrap(slice.buffer(), slice.index(), slice.length())
-                        : null;
-            }
-
-            @Override
-            public void close() {
-                slice.close();
-            }
-        };
+        return new SliceInput(new SliceLease(), (at, slice) -> reader.read(at, READ_BYTES, Long.MAX_VALUE, slice));
     }
 }

@@ -4,13 +4,13 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.archive.upload.Audit;
 import io.tidemark.log.archive.upload.BlockIndex;
 import io.tidemark.log.archive.upload.Claim;
 import io.tidemark.log.archive.upload.DamagedObjectException;
 import io.tidemark.log.archive.upload.Entry;
 import io.tidemark.log.archive.upload.EntryTree;
 import io.tidemark.log.archive.upload.Manifest;
-import io.tidemark.log.archive.upload.MissingManifest;
 import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
@@ -66,16 +66,13 @@ public final class RemoteReader {
                 try {
                     return query.run(manifest);
                 } catch (final CorruptLogException e) {
-                    final Manifest.Stored current = Manifest.read(store);
-                    if (current == null) {
-                        throw MissingManifest.error(store);
-                    }
-                    if (current.manifest().sequence() <= manifest.sequence()
-                            || !mayExplain(manifest, current.manifest())
-                            || !Claim.continues(store, current.manifest(), manifest)) {
+                    final Manifest current = Audit.currentManifest(store);
+                    if (current.sequence() <= manifest.sequence()
+                            || !mayExplain(manifest, current)
+                            || !Claim.continues(store, current, manifest)) {
                         throw e;
                     }
-                    manifest = current.manifest();
+                    manifest = current;
                     fetched = manifest;
                 }
             }

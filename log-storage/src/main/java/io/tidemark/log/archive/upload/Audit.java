@@ -5,7 +5,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Checks that a store has the objects that a manifest names. It reads their indexes, but not their batches. */
 public final class Audit {
@@ -19,33 +18,23 @@ public final class Audit {
 
     /** Whether the store has the entries that are not yet known, and those below them. */
     static boolean hasNew(ObjectStore store, List<Entry> entries, List<Entry> known) throws IOException {
-        for (final Entry entry : entries) {
-            if (known.contains(entry)) {
-                continue;
-            }
-            final byte[] index = indexOf(store, entry);
-            if (index == null
-                    || (entry.level() > 0
-                            && !hasNew(store, Entry.parseAll(new String(index, StandardCharsets.UTF_8)), known))) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private static byte @Nullable [] indexOf(ObjectStore store, Entry entry) throws IOException {
         try {
-            return EntryTree.readIndex(store, entry);
+            for (final Entry entry : entries) {
+                if (!known.contains(entry) && !hasNew(store, EntryTree.readEntries(store, entry), known)) {
+                    return false;
+                }
+            }
+            return true;
         } catch (final DamagedObjectException e) {
-            return null;
+            return false;
         }
     }
 
     static boolean has(ObjectStore store, Entry entry) throws IOException {
-        return indexOf(store, entry) != null;
+        return hasNew(store, List.of(entry), List.of());
     }
 
-    static Manifest currentManifest(ObjectStore store) throws IOException {
+    public static Manifest currentManifest(ObjectStore store) throws IOException {
         return MissingManifest.require(store, Manifest.read(store)).manifest();
     }
 

@@ -10,5 +10,5 @@ public interface BatchInput extends AutoCloseable {
     DirectBuffer read(long offset);
 
     @Override
-    void close();
+    default void close() {}
 }

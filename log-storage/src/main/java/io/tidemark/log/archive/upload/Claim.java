@@ -1,6 +1,7 @@
 package io.tidemark.log.archive.upload;
 
 import io.tidemark.log.WriterFencedException;
+import io.tidemark.log.archive.upload.Manifest.Drops;
 import io.tidemark.log.io.ObjectStore;
 import java.io.IOException;
 import java.util.List;
@@ -72,7 +73,8 @@ public record Claim(ObjectStore store, String logId, String run, Origin origin, 
                     1,
                     new Manifest.Writer(1, logId, run),
                     new Manifest.Clock(0, local.storeMs(), local.wallMs()),
-                    new Manifest.Contents(start, start, 0, Manifest.LastBatch.NONE, local.compaction(), List.of()),
+                    new Manifest.Contents(
+                            start, start, 0, Manifest.LastBatch.NONE, local.compaction(), List.of(), Drops.NONE),
                     local.settings(),
                     Map.of());
         });
@@ -210,7 +212,7 @@ public record Claim(ObjectStore store, String logId, String run, Origin origin, 
         if (objection != null) {
             return objection;
         }
-        if (origin == Origin.ORIGINAL && comparison.hasOtherRemoved(found)) {
+        if (comparison.hasOtherRemoved(found)) {
             return lasting(
                     "another copy of the log has taken over the archive and removed records, or this"
                             + " directory is an older copy",
@@ -218,8 +220,7 @@ public record Claim(ObjectStore store, String logId, String run, Origin origin, 
         }
         // Files of release 0.4 do not show whether they are a copy. A claim of that release may be one that this
         // directory has failed to record. A claim of a later release is not, because it would have this log's token.
-        if (origin == Origin.ORIGINAL
-                && known != null
+        if (known != null
                 && known.writer().isRelease04()
                 && !found.writer().isRelease04()
                 && !isOwnWork(found, known)) {

@@ -74,7 +74,7 @@ public final class EntryTree {
                 return known;
             }
         }
-        final List<Entry> children = Entry.parseAll(new String(readIndex(store, page), StandardCharsets.UTF_8));
+        final List<Entry> children = readEntries(store, page);
         synchronized (pages) {
             pages.put(page, children);
             if (pages.size() > CACHED_PAGES) {
@@ -82,6 +82,12 @@ public final class EntryTree {
             }
         }
         return children;
+    }
+
+    /** Verifies a page or an index, and returns the entries below it. An object of batches has none. */
+    static List<Entry> readEntries(ObjectStore store, Entry entry) throws IOException {
+        final byte[] index = readIndex(store, entry);
+        return entry.level() == 0 ? List.of() : Entry.parseAll(new String(index, StandardCharsets.UTF_8));
     }
 
     /** Downloads and verifies a page, or the index at the end of an object of batches. */

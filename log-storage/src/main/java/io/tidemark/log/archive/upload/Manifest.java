@@ -5,6 +5,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.ObjectStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -109,16 +110,6 @@ public record Manifest(
             Compaction compaction,
             List<Entry> entries,
             Drops drops) {
-        /** Creates contents that have no earlier state. */
-        public Contents(
-                long startOffset,
-                long endOffset,
-                long bytes,
-                LastBatch last,
-                Compaction compaction,
-                List<Entry> entries) {
-            this(startOffset, endOffset, bytes, last, compaction, entries, Drops.NONE);
-        }
 
         /** Returns the same offsets in other objects. */
         Contents with(List<Entry> newEntries, Compaction newCompaction) {
@@ -147,6 +138,11 @@ public record Manifest(
 
     public long endOffset() {
         return contents.endOffset;
+    }
+
+    /** Returns the batch that ends a download if compaction has removed the last records, to keep their offsets. */
+    public byte[] emptyLastBatch() {
+        return LostBatch.encodeEmpty(endOffset() - 1, endOffset(), Math.max(0, contents.last.leaderEpoch));
     }
 
     /** Whether the log was compacted at the time of the write. It then has all its records on the local disk. */

@@ -143,7 +143,7 @@ final class Merge {
             }
             batches.put(part.endOffset(), Buffers.wrap(object, 0, (int) part.bytes()));
         }
-        return measure(() -> inputOf(batches), parts);
+        return measure(() -> offset -> batchesFrom(batches, offset), parts);
     }
 
     private static boolean isIntact(Entry entry, byte[] object) throws IOException {
@@ -153,22 +153,14 @@ final class Merge {
     }
 
     /** Reads the batches of objects, which are given by their end offsets. */
-    private static BatchInput inputOf(NavigableMap<Long, DirectBuffer> objects) {
-        return new BatchInput() {
-            @Override
-            public @Nullable DirectBuffer read(long offset) {
-                for (final DirectBuffer batches : objects.tailMap(offset, false).values()) {
-                    for (int at = 0; at < batches.capacity(); at += (int) BatchDescriptor.sizeInBytes(batches, at)) {
-                        if (BatchDescriptor.lastOffset(batches, at) >= offset) {
-                            return Buffers.wrap(batches, at, batches.capacity() - at);
-                        }
-                    }
+    private static @Nullable DirectBuffer batchesFrom(NavigableMap<Long, DirectBuffer> objects, long offset) {
+        for (final DirectBuffer batches : objects.tailMap(offset, false).values()) {
+            for (int at = 0; at < batches.capacity(); at += (int) BatchDescriptor.sizeInBytes(batches, at)) {
+                if (BatchDescriptor.lastOffset(batches, at) >= offset) {
+                    return Buffers.wrap(batches, at, batches.capacity() - at);
                 }
-                return null;
             }
-
-            @Override
-            public void close() {}
-        };
+        }
+        return null;
     }
 }

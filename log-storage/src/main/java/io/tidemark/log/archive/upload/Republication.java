@@ -97,7 +97,8 @@ final class Republication {
                 entries.stream().mapToLong(Entry::bytes).sum(),
                 next == known.endOffset() ? last : new Manifest.LastBatch(-1, 0, last.leaderEpoch()),
                 known.compacts() ? local.compaction() : known.contents().compaction(),
-                entries);
+                entries,
+                Manifest.Drops.NONE);
     }
 
     private void restartAt(long offset) {

@@ -69,7 +69,8 @@ class AuditorTest {
                         bytes,
                         Manifest.LastBatch.NONE,
                         Manifest.Compaction.NONE,
-                        List.copyOf(entries.subList(firstObject, entries.size()))),
+                        List.copyOf(entries.subList(firstObject, entries.size())),
+                        Manifest.Drops.NONE),
                 Map.of(),
                 Map.of());
         memory.objects().remove(Manifest.KEY);
