@@ -337,10 +337,13 @@ class CompactionTest {
         batch.putInt(BatchDescriptor.LENGTH, size - 12).putShort(BatchDescriptor.ATTRIBUTES, (short) 2);
         batch.putInt(BatchDescriptor.CRC, new BatchChecksum().sum(Buffers.wrap(batch), 21, size - 21));
         try (Log log = Log.openSingleWriter(
-                directory,
+                directory.resolve("source"),
                 table.config.segmentBytes(1 << 20).batchBytesMax(size).build())) {
             log.append(Buffers.wrap(batch), 0, size, 0);
+            log.backup(directory.resolve("backup"));
             log.compact();
+            // The last part has all its records, but not the checksum that the backup knows.
+            assertEquals(log.sizeBytes(), log.backup(directory.resolve("backup")).sizeBytes());
             assertTrue(log.sizeBytes() > size);
             log.forEachBatch(
                     0, 100, part -> assertTrue(part.sizeInBytes() <= size && part.baseSequence() == part.baseOffset()));

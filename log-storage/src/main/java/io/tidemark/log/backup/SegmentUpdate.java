@@ -21,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +39,13 @@ final class SegmentUpdate {
     record Part(Path file, Point end, long nextBase, long modifiedMs, long generation) {
         boolean isStaged() {
             return LogFile.UNFINISHED.matches(file.toString());
+        }
+    }
+
+    private record Batch(long baseOffset, long maxTimestamp, int checksum) {
+        /** Compaction splits a batch that it cannot compress as well as its producer did. */
+        boolean mayBePartOf(Batch whole) {
+            return baseOffset > whole.baseOffset && maxTimestamp <= whole.maxTimestamp;
         }
     }
 
@@ -231,11 +237,12 @@ final class SegmentUpdate {
                 || !next.getValue().isStaged()) {
             return true;
         }
-        final OptionalInt before = checksumBelow(old.getValue(), keptEnd);
-        final OptionalInt now = checksumBelow(next.getValue(), keptEnd);
-        return before.isPresent() && now.isPresent()
-                ? before.equals(now)
-                : log.truncations().lowestEndSince(log.truncations().lastSharedWith(heldTruncations)) >= keptEnd;
+        final Batch before = batchBelow(old.getValue(), keptEnd);
+        final Batch now = batchBelow(next.getValue(), keptEnd);
+        if (before == null || now == null || (log.texts().containsKey(LogFile.CLEANER) && now.mayBePartOf(before))) {
+            return log.truncations().lowestEndSince(log.truncations().lastSharedWith(heldTruncations)) >= keptEnd;
+        }
+        return before.equals(now);
     }
 
     /**
@@ -247,16 +254,16 @@ final class SegmentUpdate {
         return log.lowestRequestedEndSince(Math.max(previous.generation(), followed));
     }
 
-    /** Returns that of the batch before an offset, unless that batch is compacted, salvaged or corrupt. */
-    private OptionalInt checksumBelow(Part part, long offset) throws IOException {
+    /** Returns the batch before an offset, unless that batch is compacted, salvaged or corrupt. */
+    private @Nullable Batch batchBelow(Part part, long offset) throws IOException {
         try (FileHandle file = fileSystem.open(part.file(), OpenMode.READ)) {
             final BatchScanner batch = new BatchScanner(file, 0, part.end().position(), true);
             while (batch.next() && batch.baseOffset() < offset) {
                 if (batch.lastOffset() + 1 >= offset && !batch.isCompacted() && !batch.isLost()) {
-                    return OptionalInt.of(batch.storedChecksum());
+                    return new Batch(batch.baseOffset(), batch.maxTimestamp(), batch.storedChecksum());
                 }
             }
-            return OptionalInt.empty();
+            return null;
         }
     }
 
