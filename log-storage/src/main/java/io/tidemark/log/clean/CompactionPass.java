@@ -49,7 +49,6 @@ public final class CompactionPass {
     private final RoomShortage shortage;
     private final long startOffset;
     private final long truncations;
-    private final long tombstonesBelow;
     private final RecordFilter filter;
     private final LongConsumer onOpenTransaction;
     private final BatchReader reader = new BatchReader();
@@ -72,12 +71,7 @@ public final class CompactionPass {
     record Services(LogRetention retention, SkippedSegments skipped, SegmentSwap swap, RoomShortage shortage) {}
 
     /** Requires the flush lock. */
-    CompactionPass(
-            LogOwners owners,
-            Services services,
-            RecordFilter filter,
-            long tombstonesBelow,
-            LongConsumer onOpenTransaction) {
+    CompactionPass(LogOwners owners, Services services, RecordFilter filter, LongConsumer onOpenTransaction) {
         context = owners.context();
         status = owners.status();
         segments = owners.segments();
@@ -91,7 +85,6 @@ public final class CompactionPass {
         shortage = services.shortage();
         this.filter = filter;
         startOffset = segments.view().startOffset();
-        this.tombstonesBelow = tombstonesBelow;
         truncations = segments.truncations();
         rewriter = new BatchRewriter(reader, context.batchBytesMax());
     }
@@ -176,7 +169,7 @@ public final class CompactionPass {
         return !status.isUsable()
                 || segments.truncations() != truncations
                 || !settings.config().cleanupPolicy().compacts()
-                || progress.tombstoneLimit() < tombstonesBelow;
+                || progress.tombstoneLimit() < filter.tombstonesBelow();
     }
 
     private boolean isGroupValid() {

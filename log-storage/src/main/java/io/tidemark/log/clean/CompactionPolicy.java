@@ -64,10 +64,7 @@ public final class CompactionPolicy {
      * of its newest part, so only parts of similar age are merged; otherwise old records would never expire.
      */
     public static long mergeEnd(LogFacts log, long baseOffset, long endOffset, int segmentBytes, long retentionMs) {
-        int first = 0;
-        while (log.baseOffset(first) < baseOffset) {
-            first++;
-        }
+        final int first = log.segmentsBelow(baseOffset);
         final long classMs = Math.max(1, retentionMs / AGE_CLASSES);
         long bytes = log.sizeBytes(first);
         int next = first + 1;

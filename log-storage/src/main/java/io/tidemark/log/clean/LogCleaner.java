@@ -285,11 +285,7 @@ public final class LogCleaner {
                     batch -> transactions.outcome(reader::scan, view.generation(), batch));
             final long markers = transactions.markersAppended();
             return new CompactionPass(
-                    owners,
-                    services,
-                    filter,
-                    plan.tombstonesBelow(),
-                    offset -> stopAt(new OpenTransaction(offset, truncations, markers)));
+                    owners, services, filter, offset -> stopAt(new OpenTransaction(offset, truncations, markers)));
         }
     }
 

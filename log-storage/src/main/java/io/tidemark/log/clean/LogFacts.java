@@ -25,8 +25,6 @@ public final class LogFacts {
     private boolean hasLimitedRetention;
     private @Nullable String unlimitedTopic;
 
-    public LogFacts() {}
-
     /** Resets for another log. At least one segment must then be added. */
     public void begin(long start, long end, long limit) {
         segmentCount = 0;
@@ -51,14 +49,16 @@ public final class LogFacts {
 
     /** Returns the first segment with a pinned offset, or the number of segments. */
     public int firstPinnedSegment() {
-        if (pinnedFrom >= pinnedTo) {
-            return segmentCount;
+        return pinnedFrom < pinnedTo ? segmentsBelow(pinnedFrom) : segmentCount;
+    }
+
+    /** Counts the closed segments that end at or below an offset. */
+    int segmentsBelow(long offset) {
+        int count = 0;
+        while (count + 1 < segmentCount && baseOffset(count + 1) <= offset) {
+            count++;
         }
-        int first = 0;
-        while (first + 1 < segmentCount && baseOffset(first + 1) <= pinnedFrom) {
-            first++;
-        }
-        return first;
+        return count;
     }
 
     /** Returns the size of the later segments that begin with a pinned offset. */

@@ -274,6 +274,11 @@ public final class RecordFilter {
         return keys.reservedBytes();
     }
 
+    /** The offset below which tombstones are removed. */
+    long tombstonesBelow() {
+        return tombstonesBelow;
+    }
+
     /** The offset from which all records are kept. */
     public long endOffset() {
         return endOffset;

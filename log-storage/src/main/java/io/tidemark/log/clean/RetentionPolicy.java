@@ -15,8 +15,9 @@ public final class RetentionPolicy {
     public static RetentionDecision decide(LogFacts log, RetentionRules rules, long nowMs) {
         final long limit = Math.min(log.limitOffset(), log.endOffset());
         // A segment ends where the next one begins.
-        final int deletable = below(log, limit);
-        int dropped = Math.min(deletable, Math.max(oversized(log, rules.bytesMax()), below(log, log.startOffset())));
+        final int deletable = log.segmentsBelow(limit);
+        int dropped =
+                Math.min(deletable, Math.max(oversized(log, rules.bytesMax()), log.segmentsBelow(log.startOffset())));
         // Last, because the other rules may remove a young segment that precedes older ones.
         while (dropped < deletable && isAged(log, dropped, rules.ageMaxMs(), nowMs)) {
             dropped++;
@@ -28,25 +29,13 @@ public final class RetentionPolicy {
         return dropped == 0 && !rollsActive ? RetentionDecision.KEEP : new RetentionDecision(dropped, rollsActive);
     }
 
-    /** How many segments end at or below an offset. */
-    private static int below(LogFacts log, long offset) {
-        int count = 0;
-        while (count < log.segmentCount() - 1 && log.baseOffset(count + 1) <= offset) {
-            count++;
-        }
-        return count;
-    }
-
     private static boolean isAged(LogFacts log, int segment, long ageMaxMs, long nowMs) {
         return nowMs - log.storedAtMs(segment) >= ageMaxMs;
     }
 
     /** The number of segments that can be deleted while retaining at least {@code bytesMax}. */
     private static int oversized(LogFacts log, long bytesMax) {
-        long left = 0;
-        for (int i = 0; i < log.segmentCount(); i++) {
-            left += log.sizeBytes(i);
-        }
+        long left = log.bytesWithout(0);
         int count = 0;
         while (count < log.segmentCount() - 1 && left - log.sizeBytes(count) >= bytesMax) {
             left -= log.sizeBytes(count);
