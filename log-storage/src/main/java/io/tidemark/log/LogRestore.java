@@ -109,12 +109,8 @@ final class LogRestore {
 
     private void check(Manifest manifest) {
         final ByteMeter meter = new ByteMeter(progress, manifest.contents().bytes());
-        final RestoreCheck check;
-        try {
-            check = RestoreCheck.run(access.store(), manifest, bytes -> meter.add((int) bytes));
-        } catch (final IOException e) {
-            throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
-        }
+        final RestoreCheck check =
+                access.read(objects -> RestoreCheck.run(objects, manifest, bytes -> meter.add((int) bytes)));
         verifiedBytes = check.verifiedBytes();
         lostOffsets = check.lost().count();
         if (check.first() == null) {

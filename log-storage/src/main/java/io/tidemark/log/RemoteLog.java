@@ -21,9 +21,9 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The archive of a standalone log, seen from outside that log; see {@link LogConfig.Builder#remote(String)}. Only
@@ -80,33 +80,21 @@ public final class RemoteLog implements AutoCloseable {
     /** Returns what the archive holds, and what its writer has reported as lost. Downloads no record. */
     public RemoteSummary describe() {
         final Manifest manifest = manifest();
-        try {
-            final OffsetRanges lost = Audit.readLost(access.store()).from(manifest.startOffset());
-            return LogRestore.summaryOf(location, manifest, null, 0, lost.count());
-        } catch (final IOException e) {
-            throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
-        }
+        final OffsetRanges lost = access.read(Audit::readLost).from(manifest.startOffset());
+        return LogRestore.summaryOf(location, manifest, null, 0, lost.count());
     }
 
     private Manifest manifest() {
-        final Manifest found = manifestIfAny();
-        if (found == null) {
-            throw new RemoteStoreException(
-                    "the location has no archive: location=" + location + ", missingKey=" + Manifest.KEY
-                            + "; check the location, and that the store is mounted; a lost manifest can be replaced"
-                            + " with the file " + LogFile.REMOTE.text() + " beside the log's segments",
-                    null);
-        }
-        return found;
+        return findManifest()
+                .orElseThrow(() -> new RemoteStoreException(
+                        "the location has no archive: location=" + location + ", missingKey=" + Manifest.KEY
+                                + "; check the location, and that the store is mounted; a lost manifest can be replaced"
+                                + " with the file " + LogFile.REMOTE.text() + " beside the log's segments",
+                        null));
     }
 
-    private @Nullable Manifest manifestIfAny() {
-        try {
-            final Manifest.Stored found = Manifest.read(access.store());
-            return found == null ? null : found.manifest();
-        } catch (final IOException e) {
-            throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
-        }
+    private Optional<Manifest> findManifest() {
+        return access.read(store -> Optional.ofNullable(Manifest.read(store))).map(Manifest.Stored::manifest);
     }
 
     /** Downloads and checks every record. Reports each missing or corrupt object, and the offsets that are lost. */
@@ -185,7 +173,7 @@ public final class RemoteLog implements AutoCloseable {
                     + store.directoryOf(partition) + "; set LogConfig.Builder.remote too");
         }
         try (RemoteLog remote = new RemoteLog(config.remote()).onCorruption(config.onCorruption())) {
-            final Manifest manifest = remote.manifestIfAny();
+            final Manifest manifest = remote.findManifest().orElse(null);
             // Without a manifest, the open creates an archive only if the location has no objects.
             if (manifest != null) {
                 final RemoteSummary restored = remote.into(store, partition)
@@ -216,11 +204,7 @@ public final class RemoteLog implements AutoCloseable {
      * @throws CorruptLogException if an object is missing or corrupt
      */
     public RemoteSummary copyTo(Path dir, long endOffset) {
-        try {
-            return copy(dir, RestorePoint.atOffset(access.store(), manifest(), endOffset));
-        } catch (final IOException e) {
-            throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
-        }
+        return copy(dir, access.read(store -> RestorePoint.atOffset(store, manifest(), endOffset)));
     }
 
     /**
@@ -232,18 +216,13 @@ public final class RemoteLog implements AutoCloseable {
      */
     public RemoteSummary copyTo(Path dir, Instant time) {
         final long afterMs = millisAfter(time);
-        try {
-            return copy(
-                    dir,
-                    RestorePoint.atTime(
-                            access.store(),
-                            manifest(),
-                            new RestorePoint.Time(
-                                    afterMs - 1, ms -> Instant.ofEpochMilli(ms).toString()),
-                            state -> access.reader().offsetForTimestamp(state, 0, state.endOffset(), afterMs)));
-        } catch (final IOException e) {
-            throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
-        }
+        final RestorePoint point = access.read(store -> RestorePoint.atTime(
+                store,
+                manifest(),
+                new RestorePoint.Time(
+                        afterMs - 1, ms -> Instant.ofEpochMilli(ms).toString()),
+                state -> access.reader().offsetForTimestamp(state, 0, state.endOffset(), afterMs)));
+        return copy(dir, point);
     }
 
     private static long millisAfter(Instant time) {

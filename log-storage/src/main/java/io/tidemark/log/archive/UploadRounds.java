@@ -80,13 +80,11 @@ final class UploadRounds {
     }
 
     /** Continues after a claim of this run. */
-    Uploader begin(Manifest.Stored claimed) {
-        final Uploader begun = new Uploader(claim.store(), new EntryTree(claim.store()), source, claimed);
+    void begin(Manifest.Stored claimed) {
+        uploader = new Uploader(claim.store(), new EntryTree(claim.store()), source, claimed);
         synchronized (status.flushLock()) {
             segments.remote().limitTruncation(claimed.manifest().endOffset());
         }
-        uploader = begun;
-        return begun;
     }
 
     /** Takes the steps that are due, and returns the milliseconds until the next. */

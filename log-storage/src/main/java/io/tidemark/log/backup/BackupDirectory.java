@@ -166,7 +166,7 @@ final class BackupDirectory implements Closeable {
         final Optional<UUID> found = topicIdOf(log);
         final boolean isOwn = found.isPresent()
                 ? found.get().equals(topicId)
-                : (directoryId.isEmpty() || directoryId.equals(sourceId)) && !hasSegments(path);
+                : (directoryId.isEmpty() || directoryId.equals(sourceId)) && !hasSegments(fileSystem, path);
         if (!isOwn || fileSystem.isSymbolicLink(path)) {
             throw rejected("the directory holds the backup of another log", found.isPresent() ? path : directory);
         }
@@ -212,7 +212,7 @@ final class BackupDirectory implements Closeable {
                 found.features());
     }
 
-    private boolean hasSegments(Path path) throws IOException {
+    static boolean hasSegments(FileSystem fileSystem, Path path) throws IOException {
         return fileSystem.isDirectory(path)
                 && fileSystem.list(path).stream()
                         .anyMatch(file ->

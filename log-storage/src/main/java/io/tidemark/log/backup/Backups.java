@@ -88,9 +88,7 @@ public final class Backups {
         final List<TopicPartition> logs = new ArrayList<>();
         for (final TopicPartition log : directories.existing()) {
             // Another directory can have such a name, and a new log has no file for a moment.
-            if (fileSystem.list(directories.directoryOf(log)).stream()
-                            .anyMatch(file ->
-                                    LogFile.SEGMENT.matches(file.getFileName().toString()))
+            if (BackupDirectory.hasSegments(fileSystem, directories.directoryOf(log))
                     || fileSystem.exists(LogFile.BOUNDS.in(directories.directoryOf(log)))
                     || directories.topicIdOf(log).isPresent()) {
                 logs.add(log);

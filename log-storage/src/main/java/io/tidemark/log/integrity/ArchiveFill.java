@@ -41,36 +41,29 @@ public final class ArchiveFill implements AutoCloseable {
         return file == null ? sink : new Filler(sink, file);
     }
 
-    private Manifest connect(RemoteFile known) throws IOException {
-        if (manifest == null) {
-            final RemoteConfig config = known.config(store);
-            access = new RemoteAccess(() -> config, logDir.fileSystem(), null);
-            final Manifest.Stored found;
-            try {
-                found = Manifest.read(access.store());
-            } catch (final IOException e) {
-                throw unreachable(known, e);
-            }
+    private Manifest connect(RemoteFile known) {
+        if (manifest != null) {
+            return manifest;
+        }
+        final RemoteConfig config = known.config(store);
+        access = new RemoteAccess(() -> config, logDir.fileSystem(), null);
+        try {
+            final Manifest.Stored found = Manifest.read(access.store());
             if (found == null) {
-                throw unreachable(known, new FileNotFoundException("the archive has no manifest"));
+                throw new FileNotFoundException("the archive has no manifest");
             }
             // After a restore elsewhere, the later records are those of another log.
-            final boolean isOwn = found.manifest()
-                    .writer()
-                    .logId()
-                    .equals(known.manifest().writer().logId());
+            final String logId = found.manifest().writer().logId();
+            final boolean isOwn = logId.equals(known.manifest().writer().logId());
             manifest = isOwn && known.standing().fence().isEmpty() ? found.manifest() : known.manifest();
+            return manifest;
+        } catch (final IOException e) {
+            throw new RemoteStoreException(
+                    "the log is corrupt, and its archive, which may have the records, cannot be read: location="
+                            + known.location() + ", cause=" + e.getMessage() + "; try again, or to give the corrupt"
+                            + " records up, delete " + LogFile.REMOTE.in(logDir.directory()),
+                    e);
         }
-        return manifest;
-    }
-
-    private RemoteStoreException unreachable(RemoteFile known, IOException cause) {
-        return new RemoteStoreException(
-                "the log is corrupt, and its archive, which may have the records, cannot be read: location="
-                        + known.location() + ", cause=" + cause.getMessage()
-                        + "; try again, or to give the corrupt records up,"
-                        + " delete " + LogFile.REMOTE.in(logDir.directory()),
-                cause);
     }
 
     @Override

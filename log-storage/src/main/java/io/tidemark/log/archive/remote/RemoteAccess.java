@@ -71,6 +71,21 @@ public final class RemoteAccess implements AutoCloseable {
         return new TimedStore(store, uploads);
     }
 
+    /** Requests that only read the store. */
+    @FunctionalInterface
+    public interface Read<T> {
+        T from(ObjectStore store) throws IOException;
+    }
+
+    /** Reads from {@link #store}, and reports a failure as a {@link RemoteStoreException}. */
+    public <T> T read(Read<T> requests) {
+        try {
+            return requests.from(store());
+        } catch (final IOException e) {
+            throw failed("the archive cannot be read", store, e);
+        }
+    }
+
     /** Makes {@link #store} report failures soon, for an uploader that shows them and then tries again. */
     public void retryBriefly() {
         store.retryBriefly();

@@ -110,7 +110,6 @@ public record Manifest(
             Compaction compaction,
             List<Entry> entries,
             Drops drops) {
-
         /** Returns the same offsets in other objects. */
         Contents with(List<Entry> newEntries, Compaction newCompaction) {
             return new Contents(startOffset, endOffset, bytes, last, newCompaction, newEntries, drops);
