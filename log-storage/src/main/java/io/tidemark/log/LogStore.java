@@ -19,7 +19,6 @@ import io.tidemark.log.segment.RetentionRules;
 import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.state.StoreContext;
 import io.tidemark.log.store.ArchiveOpening;
-import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.DryRunFileSystem;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.LogLoader;
@@ -63,6 +62,7 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A data directory that holds many logs, locked against other processes and other stores in this JVM. Unless
@@ -263,29 +263,20 @@ public final class LogStore implements AutoCloseable {
      */
     public Log openShared(String name, LogConfig config) {
         final TopicPartition tp = new TopicPartition(name, 0);
-        return RemoteLog.restoreAndOpen(this, tp, config, () -> openStandalone(tp, config, true, true));
+        return RemoteLog.restoreAndOpen(this, tp, config, () -> openStandalone(tp, config, LogUse.NAMED));
     }
 
     /** Opens or creates a log with positions. Records without a topic id become part of a new topic. */
     Log openStandalone(TopicPartition tp, LogConfig config, boolean isShared) {
-        return openStandalone(tp, config, isShared, false);
+        return openStandalone(tp, config, isShared ? LogUse.SHARED : LogUse.SINGLE_WRITER);
     }
 
-    private Log openStandalone(TopicPartition tp, LogConfig config, boolean isShared, boolean isNamed) {
-        Objects.requireNonNull(config, "config");
-        final Log log = handleOf(exclusively(
-                tp,
-                () -> load(
-                        tp,
-                        topicIdOf(tp).orElseGet(() -> assignTopicId(tp, isNamed)),
-                        config,
-                        new LogUse(() -> Long.MAX_VALUE, isShared, true),
-                        true,
-                        false)));
+    private Log openStandalone(TopicPartition tp, LogConfig config, LogUse use) {
+        final Log log = handleOf(load(tp, null, config, use, () -> Long.MAX_VALUE));
         try {
             reserve.files().keep(log.sizeBytes());
             log.openPositions();
-            if (isShared) {
+            if (use.isShared()) {
                 cycles.runInBackground();
             }
             return log;
@@ -297,20 +288,7 @@ public final class LogStore implements AutoCloseable {
 
     /** Opens a standalone log for an {@link ArchiveAdmin}. It does not contact its archive by itself. */
     OpenLog openIdle(TopicPartition tp, LogConfig config) {
-        final LogUse use = new LogUse(() -> Long.MAX_VALUE, false, true);
-        return exclusively(
-                tp, () -> load(tp, topicIdOf(tp).orElseGet(() -> assignTopicId(tp, false)), config, use, false, false));
-    }
-
-    private UUID assignTopicId(TopicPartition tp, boolean isNamed) {
-        try {
-            if (isNamed) {
-                loader.forgetIfRemoved(tp);
-            }
-            return loader.assignTopicId(tp, newId());
-        } catch (final IOException e) {
-            throw failed("topic id cannot be written: log=" + tp, e);
-        }
+        return load(tp, null, config, LogUse.ARCHIVE_ADMIN, () -> Long.MAX_VALUE);
     }
 
     private Log handleOf(OpenLog log) {
@@ -401,7 +379,7 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if an I/O error occurs
      */
     public Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
-        return handleOf(openLog(tp, topicId, config, new LogUse(retentionLimit, false, false), true, false));
+        return handleOf(load(tp, topicId, config, LogUse.PARTITION, retentionLimit));
     }
 
     /**
@@ -410,20 +388,19 @@ public final class LogStore implements AutoCloseable {
      * stored.
      */
     public Log openReplica(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
-        return handleOf(openLog(tp, topicId, config, new LogUse(retentionLimit, false, false), false, true));
+        return handleOf(load(tp, topicId, config, LogUse.REPLICA, retentionLimit));
     }
 
-    private OpenLog openLog(
-            TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings, boolean isReplica) {
+    /**
+     * Opens a log while no other thread opens or removes it, or closes the store.
+     *
+     * @param topicId null for a standalone log, which keeps its stored id or gets a new one
+     */
+    private OpenLog load(
+            TopicPartition tp, @Nullable UUID topicId, LogConfig config, LogUse use, LongSupplier retentionLimit) {
         Objects.requireNonNull(tp, "tp");
-        Objects.requireNonNull(topicId, "topicId");
         Objects.requireNonNull(config, "config");
-        Objects.requireNonNull(use.retentionLimit(), "retentionLimit");
-        return exclusively(tp, () -> load(tp, topicId, config, use, storesSettings, isReplica));
-    }
-
-    /** Opens a log while no other thread opens or removes it, or closes the store. */
-    private OpenLog exclusively(TopicPartition tp, Supplier<OpenLog> opener) {
+        Objects.requireNonNull(retentionLimit, "retentionLimit");
         requireOpen();
         Headroom.requireStack();
         if (!busy.add(tp)) {
@@ -436,45 +413,36 @@ public final class LogStore implements AutoCloseable {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
             synchronized (directories.monitorOf(tp)) {
-                return opener.get();
+                final UUID id = use.isStandalone()
+                        ? topicIdOf(tp).orElseGet(() -> assignTopicId(tp, use))
+                        : Objects.requireNonNull(topicId, "topicId");
+                final OpenLog log = loader.open(tp, id, config, use, retentionLimit);
+                finishOpening(log, id, use);
+                logs.add(log);
+                storeMetadata.logOpened(log);
+                listeners.sizeLimit().invalidate();
+                return log;
             }
+        } catch (final IOException e) {
+            throw failed("log cannot be opened: log=" + tp, e);
         } finally {
             opening.readLock().unlock();
             busy.remove(tp);
         }
     }
 
-    private OpenLog load(
-            TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings, boolean isReplica) {
+    private UUID assignTopicId(TopicPartition tp, LogUse use) {
         try {
-            final OpenLog log = loader.open(tp, topicId, config, use, isReplica);
-            finishOpening(log, topicId, storesSettings, isReplica);
-            logs.add(log);
-            storeMetadata.logOpened(log);
-            listeners.sizeLimit().invalidate();
-            return log;
+            return loader.assignTopicId(tp, use);
         } catch (final IOException e) {
-            throw failed("log cannot be opened: log=" + tp, e);
+            throw failed("topic id cannot be written: log=" + tp, e);
         }
     }
 
-    private void finishOpening(OpenLog log, UUID topicId, boolean storesSettings, boolean isReplica)
-            throws IOException {
+    private void finishOpening(OpenLog log, UUID topicId, LogUse use) throws IOException {
         try {
             log.active().fileCheck().begin();
-            final boolean mayDefer = !log.partition().equals(DirectoryLayout.STANDALONE) && !log.isShared();
-            if (log.owners().context().isStandalone() && !storesSettings) {
-                ArchiveOpening.openIdle(log, topicId, runtime.archiveThreads());
-                return;
-            }
-            if (log.owners().context().isStandalone()) {
-                ArchiveOpening.openStandalone(log, topicId, mayDefer, runtime.archiveThreads());
-                return;
-            }
-            ArchiveOpening.requireNone(log, !storesSettings && !isReplica);
-            if (storesSettings) {
-                log.storedSettings().open(mayDefer, null, location -> {});
-            }
+            ArchiveOpening.open(log, topicId, use, runtime.archiveThreads());
         } catch (final IOException | RuntimeException e) {
             storeMetadata.logOpened(log);
             closeAfter(e, log);
@@ -507,9 +475,8 @@ public final class LogStore implements AutoCloseable {
         requireOpen();
         final List<TopicPartition> unclean = new ArrayList<>(existing());
         unclean.removeIf(partition -> logs.get(partition) != null || !storeMetadata.needsRecovery(partition));
-        // A directory that no broker uses has the only copy of its logs.
-        final LogUse use = new LogUse(() -> Log.NO_OFFSET, false, false);
-        final BiFunction<TopicPartition, UUID, OpenLog> opener = (tp, id) -> openLog(tp, id, config, use, false, false);
+        final BiFunction<TopicPartition, UUID, OpenLog> opener =
+                (tp, id) -> load(tp, id, config, LogUse.RECOVERY, () -> Log.NO_OFFSET);
         return new StoreRecovery(this::topicIdOf, opener, listener, unclean.size()).run(unclean, executor);
     }
 

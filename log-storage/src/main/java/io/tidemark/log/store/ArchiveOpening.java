@@ -21,33 +21,22 @@ import java.util.UUID;
 public final class ArchiveOpening {
     private ArchiveOpening() {}
 
-    /** Applies the stored settings of a standalone log, and starts its uploads if it has an archive. */
-    public static void openStandalone(OpenLog log, UUID topicId, boolean mayDefer, ArchiveThreads threads)
-            throws IOException {
-        open(log, topicId, mayDefer, threads, (archive, wasUsed) -> archive.connect(wasUsed));
-        if (log.archive() instanceof LogArchive archive) {
-            continueEpoch(log);
-            archive.start();
+    /** Applies the stored settings of a log that has them, and starts its uploads if it has an archive. */
+    public static void open(OpenLog log, UUID topicId, LogUse use, ArchiveThreads threads) throws IOException {
+        final boolean mayDefer =
+                !log.partition().equals(DirectoryLayout.STANDALONE) && !use.isShared() && use != LogUse.ARCHIVE_ADMIN;
+        if (use.isStandalone()) {
+            openStandalone(log, topicId, mayDefer, use == LogUse.ARCHIVE_ADMIN, threads);
+        } else if (use != LogUse.RECOVERY) {
+            requireNone(log);
+        }
+        if (use == LogUse.PARTITION) {
+            log.storedSettings().open(mayDefer, null, location -> {});
         }
     }
 
-    /** Like {@link #openStandalone}, for an operator's step. The log does not contact its archive by itself. */
-    public static void openIdle(OpenLog log, UUID topicId, ArchiveThreads threads) throws IOException {
-        open(
-                log,
-                topicId,
-                false,
-                threads,
-                (archive, wasUsed) -> archive.ownership().attach(wasUsed));
-    }
-
-    @FunctionalInterface
-    private interface Connection {
-        void run(LogArchive archive, boolean wasUsed) throws IOException;
-    }
-
-    private static void open(OpenLog log, UUID topicId, boolean mayDefer, ArchiveThreads threads, Connection connection)
-            throws IOException {
+    private static void openStandalone(
+            OpenLog log, UUID topicId, boolean mayDefer, boolean isIdle, ArchiveThreads threads) throws IOException {
         final SegmentDirectory files = log.owners().context().files();
         final RemoteFile known = RemoteFile.read(files.fileSystem(), files.directory());
         log.storedSettings().open(mayDefer, known, storedLocation -> {
@@ -60,13 +49,22 @@ public final class ArchiveOpening {
                 final Path positions = DirectoryLayout.positionsOf(log.partition(), files.directory());
                 final LogArchive archive = new LogArchive(log, topicId, known, positions, threads);
                 log.adopt(archive);
-                connection.run(archive, remote.location().equals(storedLocation));
+                final boolean wasUsed = remote.location().equals(storedLocation);
+                if (isIdle) {
+                    archive.ownership().attach(wasUsed);
+                } else {
+                    archive.connect(wasUsed);
+                }
             } else if (files.fileSystem().exists(LogFile.REMOTE.in(files.directory()))) {
                 throw new CorruptLogException("the location of the log's archive is unknown, because two files are"
                         + " corrupt: file=" + LogFile.REMOTE.in(files.directory())
                         + "; open the log once with LogConfig.Builder.remote");
             }
         });
+        if (!isIdle && log.archive() instanceof LogArchive archive) {
+            continueEpoch(log);
+            archive.start();
+        }
     }
 
     /** A log without local records has forgotten its epoch, and epochs must not fall within the archive. */
@@ -88,10 +86,10 @@ public final class ArchiveOpening {
     }
 
     /** Rejects an archive for a log that is not standalone. Such a log could delete records before their upload. */
-    public static void requireNone(OpenLog log, boolean isRecovery) {
+    private static void requireNone(OpenLog log) {
         final SegmentDirectory files = log.owners().context().files();
         final boolean hasArchive = files.fileSystem().exists(LogFile.REMOTE.in(files.directory()));
-        if (!isRecovery && (hasArchive || !log.config().remote().equals(RemoteConfig.OFF))) {
+        if (hasArchive || !log.config().remote().equals(RemoteConfig.OFF)) {
             throw new IllegalArgumentException("only a standalone log can have an archive: log=" + log.partition()
                     + "; open it with Log.openShared or LogStore.openShared");
         }

@@ -73,13 +73,6 @@ public final class DirectoryLayout {
         }
     }
 
-    /** Gives a topic id to a log that has records but no id. */
-    void assignMissingTopicId(Path log, UUID topicId) throws IOException {
-        if (lacksTopicId(log)) {
-            assignTopicId(log, topicId);
-        }
-    }
-
     void assignTopicId(Path log, UUID topicId) throws IOException {
         final String text = PartitionMetadata.encode(topicId);
         final boolean isForeign = isForeign(log);
@@ -120,7 +113,8 @@ public final class DirectoryLayout {
         return has(fileSystem, log, LogFile.INDEX.text()) && !has(fileSystem, log, LogFile.SUMMARY.text());
     }
 
-    private boolean lacksTopicId(Path log) throws IOException {
+    /** Whether a log has records but no id. */
+    boolean lacksTopicId(Path log) throws IOException {
         final Path file = LogFile.PARTITION_METADATA.in(log);
         final String text = SmallFile.read(fileSystem, file);
         PartitionMetadata.laterVersion(text).ifPresent(version -> {

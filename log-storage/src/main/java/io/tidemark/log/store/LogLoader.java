@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 
 /** Creates or recovers the logs of a store. Different logs may be loaded concurrently. */
 public final class LogLoader {
@@ -63,13 +64,20 @@ public final class LogLoader {
         this.layout = new DirectoryLayout(fileSystem, storeMetadata.state().equals(StoreState.NEW));
     }
 
-    public UUID assignTopicId(TopicPartition partition, UUID topicId) throws IOException {
-        layout.assignMissingTopicId(directories.directoryOf(partition), topicId);
+    /** Returns a new id for a standalone log that has none. If the log has records, the id is stored at once. */
+    public UUID assignTopicId(TopicPartition partition, LogUse use) throws IOException {
+        if (use == LogUse.NAMED) {
+            forgetIfRemoved(partition);
+        }
+        final UUID topicId = fileSystem.newId();
+        if (layout.lacksTopicId(directories.directoryOf(partition))) {
+            layout.assignTopicId(directories.directoryOf(partition), topicId);
+        }
         return topicId;
     }
 
     /** Lets a named log whose directory was removed or moved away start again. */
-    public void forgetIfRemoved(TopicPartition partition) throws IOException {
+    private void forgetIfRemoved(TopicPartition partition) throws IOException {
         final Path path = directories.directoryOf(partition);
         if (storeMetadata.isBrokers() || fileSystem.isDirectory(path) || fileSystem.isSymbolicLink(path)) {
             return;
@@ -87,10 +95,10 @@ public final class LogLoader {
         ClosedLog.deletePositionsInStore(fileSystem, storeMetadata, partition);
     }
 
-    /** Opens or creates a log. A replica may lack records, because the caller can fetch them from elsewhere. */
-    public OpenLog open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use, boolean isReplica)
+    /** Opens or creates a log. Records at or above the limit must not be deleted; a negative one keeps all. */
+    public OpenLog open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use, LongSupplier limit)
             throws IOException {
-        final boolean isOnlyCopy = !isReplica && !storeMetadata.isBrokers();
+        final boolean isOnlyCopy = use != LogUse.REPLICA && !storeMetadata.isBrokers();
         final SegmentDirectory logDir = new SegmentDirectory(
                 fileSystem,
                 directories.directoryOf(partition),
@@ -142,12 +150,13 @@ public final class LogLoader {
             evidence = closed.evidence();
             recovered = recover(partition, logDir, evidence);
         }
-        return start(partition, topicId, new Recovered(closed, evidence, recovered, logDir, isNew), config, use);
+        final LogContext context =
+                new LogContext(partition, logDir, host, limit, config.batchBytesMax(), use.isStandalone());
+        return start(context, topicId, new Recovered(closed, evidence, recovered, isNew), config, use);
     }
 
     /** A log whose segments are ready to be used. */
-    private record Recovered(
-            ClosedLog closed, LogEvidence evidence, RecoveredLog log, SegmentDirectory logDir, boolean isNew) {}
+    private record Recovered(ClosedLog closed, LogEvidence evidence, RecoveredLog log, boolean isNew) {}
 
     /** Whether the log has existed under this id, or under one that cannot be read. Then it must not start over. */
     private boolean hasExisted(TopicPartition partition, UUID topicId) throws IOException {
@@ -264,10 +273,11 @@ public final class LogLoader {
                 + storeMetadata.directory() + "' or Log.salvage";
     }
 
-    private OpenLog start(TopicPartition partition, UUID topicId, Recovered found, LogConfig config, LogUse use)
+    private OpenLog start(LogContext context, UUID topicId, Recovered found, LogConfig config, LogUse use)
             throws IOException {
         final RecoveredLog recovered = found.log();
-        final SegmentDirectory logDir = found.logDir();
+        final TopicPartition partition = context.partition();
+        final SegmentDirectory logDir = context.files();
         final LastStop lastStop = found.evidence().lastStop();
         final long logStart = found.evidence().logStart();
         boolean isOpen = false;
@@ -282,8 +292,6 @@ public final class LogLoader {
                 SuspectPages.rewrite(fileSystem, recovered.view(), recovered.flushedOffset());
                 FailureMarker.remove(logDir);
             }
-            final LogContext context = new LogContext(
-                    partition, logDir, host, use.retentionLimit(), config.batchBytesMax(), use.isStandalone());
             final LogOwners owners =
                     LogOwners.of(context, config, recovered, found.closed().bounds());
             final DirectorySync directorySync = owners.flushPoint().directorySync();
