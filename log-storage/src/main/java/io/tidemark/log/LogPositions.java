@@ -8,6 +8,7 @@ import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.ForgottenReaders;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.segment.LogView;
@@ -101,12 +102,9 @@ public final class LogPositions {
             SmallFile.commit(fileSystem, LogFile.TRUNCATIONS.in(logDirectory));
         } catch (final NoSpaceException e) {
             // The log must open on a full disk, so that records can be deleted.
-            System.getLogger(Log.class.getName())
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "no space to record the log end after a crash: directory=" + logDirectory
-                                    + ", logEndOffset=" + segments.view().endOffset()
-                                    + "; restart read-only readers that are above this offset from it");
+            Warnings.ofLog("no space to record the log end after a crash: directory=" + logDirectory
+                    + ", logEndOffset=" + segments.view().endOffset()
+                    + "; restart read-only readers that are above this offset from it");
         } catch (final IOException e) {
             throw status.fail("log end cannot be recorded after recovery", e);
         }
@@ -246,10 +244,7 @@ public final class LogPositions {
     private void warnOfForgotten(Map<String, Long> positions) {
         if (positions.containsKey(FORGOTTEN_READERS) && context.storeClock().nowMs() >= nextWarningMs) {
             nextWarningMs = context.storeClock().nowMs() + WARNING_INTERVAL_MS;
-            System.getLogger(Log.class.getName())
-                    .log(
-                            System.Logger.Level.WARNING,
-                            ForgottenReaders.describe(context.files().directory()));
+            Warnings.ofLog(ForgottenReaders.describe(context.files().directory()));
         }
     }
 
@@ -271,7 +266,7 @@ public final class LogPositions {
                 flushPoint.bounds().raise(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
             } catch (final CorruptLogException e) {
                 // The records stay available. Every call that needs a position throws.
-                System.getLogger(Log.class.getName()).log(System.Logger.Level.WARNING, e.getMessage());
+                Warnings.ofLog(String.valueOf(e.getMessage()));
                 allowDeletionIfCorrupt();
             } catch (final IOException e) {
                 throw status.fail("positions cannot be lowered to the log end", e);

@@ -1,10 +1,10 @@
 package io.tidemark.log.recovery;
 
 import io.tidemark.log.io.FileHandle;
-import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
@@ -49,12 +49,9 @@ final class CutBytes {
             fileSystem.delete(path);
             outcome = "the disk is too full to keep the bytes";
         }
-        System.getLogger(LoggerNames.LOG)
-                .log(
-                        System.Logger.Level.WARNING,
-                        "recovery cuts a torn tail that is not known to have been flushed: file=" + segments.get(0).path
-                                + ", position=" + position + ", logEndOffset=" + endOffset + ", bytes=" + total + "; "
-                                + outcome);
+        Warnings.ofLog("recovery cuts a torn tail that is not known to have been flushed: file=" + segments.get(0).path
+                + ", position=" + position + ", logEndOffset=" + endOffset + ", bytes=" + total + "; "
+                + outcome);
     }
 
     private static void append(FileSystem fileSystem, Path source, long from, long to, FileHandle target)

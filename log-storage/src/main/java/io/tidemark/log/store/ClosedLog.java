@@ -5,8 +5,8 @@ import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
-import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SettingsFile;
@@ -20,7 +20,7 @@ import io.tidemark.log.integrity.StoredOutcomes;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.ObjectStore;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.Checkpointed;
 import io.tidemark.log.origin.LastSegment;
@@ -244,7 +244,7 @@ final class ClosedLog {
     void opened(OpenLog log, LogEvidence evidence, boolean isNew) throws IOException {
         final long start = log.view().startOffset();
         if (log.recoveryReport().lostOffsets() > 0 && origin.isLive()) {
-            warn(lackAtEnd(log.view().endOffset(), evidence.flushedOffset()));
+            Warnings.ofLog(lackAtEnd(log.view().endOffset(), evidence.flushedOffset()));
         }
         if (origin.isLive()) {
             bounds.forgetSegments();
@@ -257,12 +257,12 @@ final class ClosedLog {
             bounds.claim(store.homeOf(partition), store.state().run());
         }
         if (bounds.get(Bound.LOG_START) > start) {
-            warn("the log start checkpoint is older than the log, so deleted records may be visible again: directory="
-                    + logDir.directory() + ", logStartOffset=" + start + ", before=" + bounds.get(Bound.LOG_START)
-                    + "; delete them again");
+            Warnings.ofLog("the log start checkpoint is older than the log, so deleted records may be visible again:"
+                    + " directory=" + logDir.directory() + ", logStartOffset=" + start + ", before="
+                    + bounds.get(Bound.LOG_START) + "; delete them again");
             bounds.lower(Bound.LOG_START, start);
         } else if (isOnlyCopy && !isImported && Math.min(start, evidence.flushedOffset()) > evidence.logStart()) {
-            warn("the first segment starts above the recorded log start: directory=" + logDir.directory()
+            Warnings.ofLog("the first segment starts above the recorded log start: directory=" + logDir.directory()
                     + ", fromOffset=" + evidence.logStart() + ", nextOffset=" + start
                     + "; unless retention deleted these records on a full disk, restore their segment files");
         }
@@ -302,8 +302,8 @@ final class ClosedLog {
         final long storedStart = store.offsets().logStart(partition);
         final boolean isFromOneCopy = origin.isLive() && origin.store().isTouched();
         if (storedStart > startOffset && !isFromOneCopy && bounds.isAt(store.homeOf(partition))) {
-            warn("the log was restored from an earlier copy, so records that were deleted since are visible again:"
-                    + " directory=" + logDir.directory() + ", logStartOffset=" + startOffset + ", before="
+            Warnings.ofLog("the log was restored from an earlier copy, so records that were deleted since are visible"
+                    + " again: directory=" + logDir.directory() + ", logStartOffset=" + startOffset + ", before="
                     + storedStart);
         }
         if (hasBroughtPositions()) {
@@ -329,8 +329,8 @@ final class ClosedLog {
     private void acceptOtherMoments(long endOffset) throws IOException {
         if (bounds.get(Bound.POSITIONS_SUM) > 0
                 && !fileSystem.exists(positionsOf(fileSystem, store, partition).path())) {
-            warn("the copy of the log has no positions, although the original had some by the end of the copy:"
-                    + " directory=" + logDir.directory() + "; its readers start at the log start");
+            Warnings.ofLog("the copy of the log has no positions, although the original had some by the end of the"
+                    + " copy: directory=" + logDir.directory() + "; its readers start at the log start");
         }
         // As after a truncation, the positions are lowered to the log end when they are opened.
         bounds.lower(Bound.POSITIONS_SUM, 0);
@@ -370,10 +370,6 @@ final class ClosedLog {
             findings.problem(e.getMessage() + "; repeat the copy, or use Log.backup");
             return evidence;
         }
-    }
-
-    static void warn(String text) {
-        System.getLogger(LoggerNames.LOG).log(System.Logger.Level.WARNING, text);
     }
 
     /** What {@link #salvage} may change. */

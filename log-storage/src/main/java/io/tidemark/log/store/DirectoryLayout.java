@@ -5,6 +5,7 @@ import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.recovery.UnfinishedDirectory;
@@ -79,7 +80,7 @@ public final class DirectoryLayout {
         // Kafka's form keeps the log recognizable as imported if this open fails.
         SmallFile.replace(fileSystem, LogFile.PARTITION_METADATA.in(log), isForeign ? text.strip() : text);
         if (!isForeign) {
-            ClosedLog.warn("the topic id of the log was missing or corrupt, and was written again: directory=" + log);
+            Warnings.ofLog("the topic id of the log was missing or corrupt, and was written again: directory=" + log);
         }
     }
 

@@ -13,6 +13,7 @@ import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
@@ -85,7 +86,7 @@ public final class LogLoader {
         if (storeMetadata.isOrphaned(partition)
                 || storeMetadata.offsets().recoveryPoint(partition) > 0
                 || ClosedLog.highestPosition(fileSystem, storeMetadata, partition) > 0) {
-            ClosedLog.warn(
+            Warnings.ofLog(
                     "the directory of the log was removed, so the log starts again at offset 0: directory=" + path
                             + ", logEndOffsetBefore=" + storeMetadata.offsets().recoveryPoint(partition)
                             + "; if that was a mistake, close the log and put its directory back");
@@ -163,7 +164,7 @@ public final class LogLoader {
         final Path path = directories.directoryOf(partition);
         final Optional<UUID> stored = directories.topicIdOf(partition);
         if (stored.isPresent() && !stored.get().equals(topicId)) {
-            ClosedLog.warn("a log is opened with another topic id, so it starts empty and its directory is renamed with"
+            Warnings.ofLog("a log is opened with another topic id, so it starts empty and its directory is renamed with"
                     + " the suffix " + LogRemoval.STRAY + ": directory=" + path + ", stored=" + stored.get()
                     + ", given=" + topicId);
         }
@@ -204,7 +205,7 @@ public final class LogLoader {
         closed.removeStaleFiles(config.onCorruption() == OnCorruption.SALVAGE, findings);
         final List<Path> renamed = findings.report(false).originals();
         if (!renamed.isEmpty()) {
-            ClosedLog.warn("the log was copied over another copy of it, whose stale files were renamed: directory="
+            Warnings.ofLog("the log was copied over another copy of it, whose stale files were renamed: directory="
                     + path + ", files=" + firstOf(renamed) + "; delete them, and copy into an empty directory");
         }
     }
@@ -215,11 +216,11 @@ public final class LogLoader {
         try {
             if (closed.salvage(repair, findings, host.cleanup(), config.remote().store())) {
                 final SalvageReport report = findings.report(false);
-                ClosedLog.warn("the log was corrupt and has been salvaged: directory=" + path + ", lostOffsets="
+                Warnings.ofLog("the log was corrupt and has been salvaged: directory=" + path + ", lostOffsets="
                         + report.lostOffsets() + describe(report) + ", problems=" + firstOf(report.problems())
                         + ", originals=" + firstOf(report.originals()));
                 if (!report.hiddenTransactions().isEmpty()) {
-                    ClosedLog.warn("intact records count as aborted, because their transaction's marker is lost:"
+                    Warnings.ofLog("intact records count as aborted, because their transaction's marker is lost:"
                             + " directory=" + path + ", transactions=" + firstOf(report.hiddenTransactions())
                             + "; tails skip them and compaction deletes them, and 'tidemark log dump --records'"
                             + " shows them until then");
@@ -227,7 +228,7 @@ public final class LogLoader {
             }
             return true;
         } catch (final IOException | StorageException e) {
-            ClosedLog.warn("the salvage of the log has not finished, so corrupt records stay unreadable: directory="
+            Warnings.ofLog("the salvage of the log has not finished, so corrupt records stay unreadable: directory="
                     + path + ", cause=" + e + ", problems="
                     + firstOf(findings.report(true).problems())
                     + "; remove the cause, then close and open the log again");
@@ -242,7 +243,7 @@ public final class LogLoader {
             throw new CorruptLogException(
                     problemOf(cause) + describe(findings.report(true)) + advice(closed.isCopy()), cause);
         }
-        ClosedLog.warn("corrupt bytes that hold none of the log's records were removed: "
+        Warnings.ofLog("corrupt bytes that hold none of the log's records were removed: "
                 + firstOf(findings.report(true).problems()));
     }
 

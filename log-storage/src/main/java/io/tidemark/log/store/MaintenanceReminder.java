@@ -1,7 +1,7 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.LogConfig;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.runtime.Job;
 import io.tidemark.log.runtime.Scheduler;
 import java.nio.file.Path;
@@ -51,12 +51,9 @@ public final class MaintenanceReminder {
     public void close() {
         scheduler.cancel(job);
         if (!isSettled.getAndSet(true)) {
-            System.getLogger(LoggerNames.LOG)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "Log.open(dir, config) runs no maintenance and maintain() has not been called, so flush,"
-                                    + " retention and compaction settings have no effect: directory=" + directory
-                                    + "; use Log.openShared, or Log.openSingleWriter and call maintain() regularly");
+            Warnings.ofLog("Log.open(dir, config) runs no maintenance and maintain() has not been called, so flush,"
+                    + " retention and compaction settings have no effect: directory=" + directory
+                    + "; use Log.openShared, or Log.openSingleWriter and call maintain() regularly");
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.OffsetCheckpoint;
 import io.tidemark.log.checkpoint.OffsetTable;
 import io.tidemark.log.checkpoint.SealedOffsets;
@@ -11,6 +11,7 @@ import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.state.LogStartChange;
 import java.io.IOException;
@@ -110,7 +111,7 @@ public final class OffsetCheckpoints {
             }
         }
         if (isRebuilt) {
-            ClosedLog.warn("the log start checkpoint is corrupt, missing or stale, and is rebuilt from its copy: file="
+            Warnings.ofLog("the log start checkpoint is corrupt, missing or stale, and is rebuilt from its copy: file="
                     + logStartFiles.path());
         }
         return starts;

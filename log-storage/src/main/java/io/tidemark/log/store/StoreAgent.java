@@ -1,7 +1,7 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.runtime.Job;
 import io.tidemark.log.runtime.JobPool;
 import io.tidemark.log.runtime.Scheduler;
@@ -148,11 +148,8 @@ public final class StoreAgent {
             }
         }
         if (failedCycles == FAILED_CYCLES_TO_WARN) {
-            System.getLogger(LoggerNames.LOG)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "maintenance keeps running out of memory, so flushes and retention are delayed: directory="
-                                    + maintenance.directory() + "; raise -Xmx or -XX:MaxDirectMemorySize");
+            Warnings.ofLog("maintenance keeps running out of memory, so flushes and retention are delayed: directory="
+                    + maintenance.directory() + "; raise -Xmx or -XX:MaxDirectMemorySize");
         }
         work = maintain.getAsInt();
     }

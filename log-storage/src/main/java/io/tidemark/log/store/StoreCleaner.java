@@ -5,7 +5,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.clean.CompactionPass;
 import io.tidemark.log.clean.LogCleaner;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.runtime.Turns;
 import java.io.IOException;
 import java.util.List;
@@ -147,12 +147,9 @@ public final class StoreCleaner {
         checkAtMs = nowMs;
         for (int steps = 0; log.cleaner().hasInheritedBacklog() && run(only, nowMs) > 0; steps++) {
             if (steps == STEPS_AT_CLOSE_MAX) {
-                System.getLogger(LoggerNames.LOG)
-                        .log(
-                                System.Logger.Level.WARNING,
-                                "compaction is behind, because the log is closed before a pass ends: directory="
-                                        + log.owners().context().files().directory() + ", sizeBytes=" + log.sizeBytes()
-                                        + "; keep it open for longer, or call compact()");
+                Warnings.ofLog("compaction is behind, because the log is closed before a pass ends: directory="
+                        + log.owners().context().files().directory() + ", sizeBytes=" + log.sizeBytes()
+                        + "; keep it open for longer, or call compact()");
                 break;
             }
         }

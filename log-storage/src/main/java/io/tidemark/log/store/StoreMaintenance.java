@@ -4,7 +4,7 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.state.StoreContext;
 import io.tidemark.log.write.LogFileCheck;
@@ -193,11 +193,8 @@ public final class StoreMaintenance {
     private void warn(IOException cause, long nowMs) {
         if (nowMs >= nextWarningMs && !context.ownership().hasEnded()) {
             nextWarningMs = nowMs + WARNING_INTERVAL_MS;
-            System.getLogger(LoggerNames.STORE)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "cannot write a checkpoint or delete old segments: directory=" + directory + ", cause="
-                                    + cause + "; check the disk");
+            Warnings.ofStore("cannot write a checkpoint or delete old segments: directory=" + directory + ", cause="
+                    + cause + "; check the disk");
         }
     }
 }

@@ -3,7 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.LogStoreMemory;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.segment.MappingCache;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -61,12 +61,10 @@ public final class StoreMemory {
         cache.enlargeSegments(segmentBytes > segmentBytesMax);
         if (segmentBytes > segmentBytesMax && !hasWarned && isAboveAverage(closedSegments, budgets.closedSegments)) {
             hasWarned = true;
-            System.getLogger(LoggerNames.STORE)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "too many segments for the memory limit, so new ones are larger than configured: directory="
-                                    + directory + ", segments=" + closedSegments + ", limitBytes=" + segmentBytesMax
-                                    + "; raise the segment size, or segmentMemoryBytes (a broker's memory.bytes)");
+            Warnings.ofStore(
+                    "too many segments for the memory limit, so new ones are larger than configured: directory="
+                            + directory + ", segments=" + closedSegments + ", limitBytes=" + segmentBytesMax
+                            + "; raise the segment size, or segmentMemoryBytes (a broker's memory.bytes)");
         }
         final long excess = cache.memory().measuredActive(budgets.activeIndexBytes.get());
         return excess > 0 && isAboveAverage(indexBytes, budgets.activeIndexBytes)

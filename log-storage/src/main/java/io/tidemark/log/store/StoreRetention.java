@@ -10,7 +10,7 @@ import io.tidemark.log.clean.SizeLimitPolicy;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.SizeLimit;
@@ -162,20 +162,16 @@ public final class StoreRetention {
                     : logs.get(i).sizeBytes();
         }
         if (deleted.length() > 0) {
-            warn("the size limit deletes records that their retention would keep: data.bytes.max=" + bytesMax
-                    + ", offsets=" + deleted
+            Warnings.ofStore("the size limit deletes records that their retention would keep: data.bytes.max="
+                    + bytesMax + ", offsets=" + deleted
                     + "; raise the limit, or set cleanup.policy=none to reject writes instead");
         }
         if ((keptBytes > allowedBytes || isRejecting) && nowMs >= nextWarningMs) {
             nextWarningMs = nowMs + WARNING_INTERVAL_MS;
-            warn("records that may not be deleted fill the size limit, so logs with cleanup.policy=none reject writes:"
-                    + " data.bytes.max=" + bytesMax + ", undeletableBytes=" + keptBytes
+            Warnings.ofStore("records that may not be deleted fill the size limit, so logs with cleanup.policy=none"
+                    + " reject writes: data.bytes.max=" + bytesMax + ", undeletableBytes=" + keptBytes
                     + "; delete records or raise the limit; a log with an archive has room again after its upload");
         }
-    }
-
-    private static void warn(String message) {
-        System.getLogger(LoggerNames.STORE).log(System.Logger.Level.WARNING, message);
     }
 
     private void decide(List<OpenLog> open, long nowMs) {

@@ -16,6 +16,7 @@ import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.Checkpointed;
 import io.tidemark.log.origin.LogOrigin;
@@ -64,7 +65,7 @@ public final class StoreSalvage {
     public static void prepare(FileSystem fileSystem, Path directory) {
         final StoreSalvage salvage = new StoreSalvage(WindowsFileSystem.adapt(fileSystem), directory, false);
         if (salvage.isDataDirectory(directory)) {
-            salvage.run((checked, total) -> {}, false).problems().forEach(ClosedLog::warn);
+            salvage.run((checked, total) -> {}, false).problems().forEach(Warnings::ofLog);
         }
     }
 
