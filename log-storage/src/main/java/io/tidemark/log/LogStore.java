@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.archive.LogArchive;
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
+import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.core.Archive;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
@@ -135,10 +136,12 @@ public final class LogStore implements AutoCloseable {
         this.disk = host.fileSystem();
         this.lock = lock;
         final MappingCache cache = host.budgets().cache(fileSystem.canMap(directory));
-        this.directories = new LogDirectories(fileSystem, directory);
         this.reserve = new DiskReserve(fileSystem, directory, config.reserveOn(fileSystem, directory));
-        this.storeMetadata = new StoreMetadata(
-                fileSystem, directory, config.checkpointInterval().toNanos(), host.epochClock(), host.nanoClock());
+        final StoreFiles files = new StoreFiles(fileSystem, directory);
+        final long checkpointNs = config.checkpointInterval().toNanos();
+        this.storeMetadata =
+                new StoreMetadata(fileSystem, directory, files, checkpointNs, host.epochClock(), host.nanoClock());
+        this.directories = storeMetadata.directories();
         this.clock = storeMetadata.clock();
         this.incarnations = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config, fileSystem);
@@ -152,8 +155,8 @@ public final class LogStore implements AutoCloseable {
                 lock,
                 config.checkpointInterval().toMillis(),
                 host.budgets().builders());
-        this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context, listeners);
-        this.removal = new LogRemoval(directories, storeMetadata, cleanup, host.nanoClock());
+        this.loader = new LogLoader(storeMetadata, cache, context, listeners);
+        this.removal = new LogRemoval(storeMetadata, cleanup, host.nanoClock());
         this.scrubber = new StoreScrubber(config.scrubInterval(), host.budgets(), clock.nowMs());
         this.memory = new StoreMemory(cache, host.budgets(), directory);
         this.maintenance = new StoreMaintenance(context, writers, config, storeMetadata, removal, scrubber);

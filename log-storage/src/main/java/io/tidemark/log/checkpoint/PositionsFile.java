@@ -86,6 +86,15 @@ public final class PositionsFile {
         return Collections.unmodifiableSortedMap(new TreeMap<>(positions));
     }
 
+    /** Returns 0 if there is no position, or if the file is corrupt, which every call that needs one reports. */
+    public long highest() throws IOException {
+        try {
+            return read().values().stream().max(Long::compare).orElse(0L);
+        } catch (final CorruptLogException e) {
+            return 0;
+        }
+    }
+
     /** Returns a number that rises with every position that advances or is added. */
     public static long sumOf(Map<String, Long> positions) {
         long sum = 0;

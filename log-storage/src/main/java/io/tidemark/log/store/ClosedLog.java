@@ -47,17 +47,12 @@ final class ClosedLog {
     private final boolean isImported;
     private final boolean isOnlyCopy;
     private final LowerBounds bounds;
-    private LogOrigin origin;
+    private final PositionsFile positionsFile;
 
-    ClosedLog(
-            TopicPartition partition,
-            SegmentDirectory logDir,
-            StoreMetadata store,
-            boolean isImported,
-            boolean isOnlyCopy)
-            throws IOException {
-        this(partition, logDir, store, isImported, isOnlyCopy, false);
-    }
+    /** The file in the log's own directory. It is another one than {@code positionsFile} only for {@code log-0}. */
+    private final PositionsFile ownPositions;
+
+    private LogOrigin origin;
 
     ClosedLog(
             TopicPartition partition,
@@ -73,6 +68,8 @@ final class ClosedLog {
         this.store = store;
         this.isImported = isImported;
         this.isOnlyCopy = isOnlyCopy;
+        this.positionsFile = store.directories().positionsOf(partition);
+        this.ownPositions = new PositionsFile(fileSystem, logDir.directory());
         final Checkpointed stored = store.about(partition);
         if (!isOnlyCopy) {
             this.origin = LogOrigin.original(LowerBounds.none(fileSystem), stored);
@@ -176,30 +173,11 @@ final class ClosedLog {
     /** A commit flushes first. A truncation clears the sum, because it lowers the positions only afterwards. */
     private long highestPosition() throws IOException {
         final boolean isCleared = bounds.wasFound() && bounds.get(Bound.POSITIONS_SUM) == 0;
-        return isOnlyCopy && !isCleared ? highestIn(currentPositions()) : 0;
-    }
-
-    static long highestPosition(FileSystem fileSystem, StoreMetadata store, TopicPartition partition)
-            throws IOException {
-        return highestIn(positionsOf(fileSystem, store, partition));
-    }
-
-    private static long highestIn(PositionsFile file) throws IOException {
-        try {
-            return file.read().values().stream().max(Long::compare).orElse(0L);
-        } catch (final CorruptLogException reportedByPositions) {
-            return 0;
-        }
-    }
-
-    private @Nullable PositionsFile positionsFile() throws IOException {
-        return isOnlyCopy ? currentPositions() : null;
+        return isOnlyCopy && !isCleared ? currentPositions().highest() : 0;
     }
 
     private PositionsFile currentPositions() throws IOException {
-        return hasBroughtPositions()
-                ? new PositionsFile(fileSystem, logDir.directory())
-                : positionsOf(fileSystem, store, partition);
+        return hasBroughtPositions() ? ownPositions : positionsFile;
     }
 
     /** Whether the positions that {@code log-0} has in its own directory replace those in the data directory. */
@@ -213,9 +191,9 @@ final class ClosedLog {
             // Only the file in the data directory is fsynced.
             return false;
         }
-        final PositionsFile own = new PositionsFile(fileSystem, logDir.directory());
         try {
-            own.read(fileSystem.exists(own.path()) ? positionsSumMin() : bounds.get(Bound.POSITIONS_SUM));
+            ownPositions.read(
+                    fileSystem.exists(ownPositions.path()) ? positionsSumMin() : bounds.get(Bound.POSITIONS_SUM));
             return true;
         } catch (final CorruptLogException e) {
             return false;
@@ -224,20 +202,6 @@ final class ClosedLog {
 
     private long positionsSumMin() {
         return origin.isLive() ? 0 : bounds.get(Bound.POSITIONS_SUM);
-    }
-
-    /** Durably deletes the positions that the data directory holds for an earlier {@code log-0}. */
-    static void deletePositionsInStore(FileSystem fileSystem, StoreMetadata store, TopicPartition partition)
-            throws IOException {
-        if (partition.equals(DirectoryLayout.STANDALONE)) {
-            positionsOf(fileSystem, store, partition).delete();
-        }
-    }
-
-    private static PositionsFile positionsOf(FileSystem fileSystem, StoreMetadata store, TopicPartition partition) {
-        return new PositionsFile(
-                fileSystem,
-                DirectoryLayout.positionsOf(partition, store.directory().resolve(partition.toString())));
     }
 
     /** Makes the manifest describe the log as it was opened, and warns where it could not be checked. */
@@ -278,9 +242,8 @@ final class ClosedLog {
     }
 
     private void mirrorPositions() throws IOException {
-        final PositionsFile file = positionsOf(fileSystem, store, partition);
         try {
-            file.mirror(file.read(bounds.get(Bound.POSITIONS_SUM)));
+            positionsFile.mirror(positionsFile.read(bounds.get(Bound.POSITIONS_SUM)));
         } catch (final CorruptLogException e) {
             // Every call that needs a position reports it.
         }
@@ -307,12 +270,11 @@ final class ClosedLog {
                     + storedStart);
         }
         if (hasBroughtPositions()) {
-            final Map<String, Long> brought = new PositionsFile(fileSystem, logDir.directory()).read();
-            final PositionsFile file = positionsOf(fileSystem, store, partition);
+            final Map<String, Long> brought = ownPositions.read();
             if (!Objects.equals(
-                    SmallFile.read(fileSystem, file.path()),
-                    SmallFile.read(fileSystem, LogFile.LOG_POSITIONS.in(logDir.directory())))) {
-                file.write(brought);
+                    SmallFile.read(fileSystem, positionsFile.path()),
+                    SmallFile.read(fileSystem, ownPositions.path()))) {
+                positionsFile.write(brought);
             }
         }
         if (origin.isLive()) {
@@ -327,8 +289,7 @@ final class ClosedLog {
 
     /** Each small file of a live copy may be older or newer than the segments and the manifest. */
     private void acceptOtherMoments(long endOffset) throws IOException {
-        if (bounds.get(Bound.POSITIONS_SUM) > 0
-                && !fileSystem.exists(positionsOf(fileSystem, store, partition).path())) {
+        if (bounds.get(Bound.POSITIONS_SUM) > 0 && !fileSystem.exists(positionsFile.path())) {
             Warnings.ofLog("the copy of the log has no positions, although the original had some by the end of the"
                     + " copy: directory=" + logDir.directory() + "; its readers start at the log start");
         }
@@ -474,10 +435,10 @@ final class ClosedLog {
     /** A position that cannot be verified goes back to its last upload or the log start, so no record is missed. */
     private boolean salvagePositions(Repair repair, Findings findings, long localStart, @Nullable RemoteFile remote)
             throws IOException {
-        final PositionsFile file = positionsFile();
-        if (file == null) {
+        if (!isOnlyCopy) {
             return false;
         }
+        final PositionsFile file = currentPositions();
         final long logStart = remote == null || remote.manifest().compacts()
                 ? localStart
                 : Math.min(localStart, remote.startOffset());

@@ -5,13 +5,16 @@ import io.tidemark.log.FileNames;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.PartitionMetadata;
+import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.checkpoint.SmallNumber;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileInUseException;
-import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.recovery.UnfinishedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -60,7 +63,7 @@ public final class LogDirectories {
         }
     }
 
-    FileSystem fileSystem() {
+    public FileSystem fileSystem() {
         return fileSystem;
     }
 
@@ -81,28 +84,25 @@ public final class LogDirectories {
         return directory.resolve(partition.toString());
     }
 
+    PositionsFile positionsOf(TopicPartition partition) {
+        return new PositionsFile(fileSystem, DirectoryLayout.positionsOf(partition, directoryOf(partition)));
+    }
+
+    /** Durably deletes the positions that the data directory holds for an earlier {@code log-0}. */
+    void deletePositionsInStore(TopicPartition partition) throws IOException {
+        if (partition.equals(DirectoryLayout.STANDALONE)) {
+            positionsOf(partition).delete();
+        }
+    }
+
     /** Returns null if the name is not that of a log directory. */
     static @Nullable TopicPartition parse(String name) {
         final int hyphen = name.lastIndexOf('-');
+        final String topic = name.substring(0, Math.max(0, hyphen));
         final String digits = name.substring(hyphen + 1);
-        if (hyphen < 1
-                || digits.isEmpty()
-                || digits.length() > 10
-                || (digits.length() > 1 && digits.charAt(0) == '0')) {
-            return null;
-        }
-        long partition = 0;
-        for (int i = 0; i < digits.length(); i++) {
-            final char c = digits.charAt(i);
-            if (c < '0' || c > '9') {
-                return null;
-            }
-            partition = partition * 10 + (c - '0');
-        }
-        final String topic = name.substring(0, hyphen);
-        return partition <= Integer.MAX_VALUE && TopicPartition.isValidTopic(topic)
-                ? new TopicPartition(topic, (int) partition)
-                : null;
+        final long partition = SmallNumber.parse(digits);
+        final boolean isNumber = partition <= Integer.MAX_VALUE && digits.equals(Long.toString(partition));
+        return isNumber && TopicPartition.isValidTopic(topic) ? new TopicPartition(topic, (int) partition) : null;
     }
 
     public List<TopicPartition> existing() throws IOException {
@@ -257,14 +257,12 @@ public final class LogDirectories {
 
     /** Returns a sort key for how far a log extends, without reading it; empty if it has no segment. */
     String reachOf(Path logDir) throws IOException {
-        String last = "";
-        for (final Path path : fileSystem.list(logDir)) {
-            final String name = path.getFileName().toString();
-            if (name.endsWith(LogFile.SEGMENT.text()) && name.compareTo(last) > 0) {
-                last = name;
-            }
+        final long base = LastSegment.in(fileSystem, logDir).baseOffset();
+        if (base < 0) {
+            return "";
         }
-        return last.isEmpty() ? "" : last + String.format(" %019d", fileSystem.sizeOf(logDir.resolve(last)));
+        final String name = LogFile.SEGMENT.nameAt(base);
+        return name + String.format(" %019d", fileSystem.sizeOf(logDir.resolve(name)));
     }
 
     Optional<UUID> topicIdIn(Path logDir) throws IOException {
@@ -272,22 +270,13 @@ public final class LogDirectories {
     }
 
     /** Deletes a directory and its contents, if it exists. Symbolic links are removed, never followed. */
-    public void deleteTree(Path logDir) throws IOException {
-        if (fileSystem.isSymbolicLink(logDir)) {
-            fileSystem.delete(logDir);
-            return;
-        }
-        if (!fileSystem.isDirectory(logDir)) {
-            return;
-        }
-        for (final Path path : fileSystem.list(logDir)) {
-            if (fileSystem.isDirectory(path)) {
-                deleteTree(path);
-            } else {
-                fileSystem.delete(path);
+    public void deleteTree(Path path) throws IOException {
+        if (fileSystem.isDirectory(path) && !fileSystem.isSymbolicLink(path)) {
+            for (final Path entry : fileSystem.list(path)) {
+                deleteTree(entry);
             }
         }
-        fileSystem.delete(logDir);
+        fileSystem.delete(path);
     }
 
     /** Wraps an I/O error in the data directory; a full disk becomes a {@link DiskFullException}. */

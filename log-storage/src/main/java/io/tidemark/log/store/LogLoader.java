@@ -49,15 +49,9 @@ public final class LogLoader {
     private final OpenLog.Listener listener;
     private final DirectoryLayout layout;
 
-    public LogLoader(
-            FileSystem fileSystem,
-            LogDirectories directories,
-            StoreMetadata storeMetadata,
-            MappingCache cache,
-            StoreContext host,
-            OpenLog.Listener listener) {
-        this.fileSystem = fileSystem;
-        this.directories = directories;
+    public LogLoader(StoreMetadata storeMetadata, MappingCache cache, StoreContext host, OpenLog.Listener listener) {
+        this.directories = storeMetadata.directories();
+        this.fileSystem = directories.fileSystem();
         this.storeMetadata = storeMetadata;
         this.cache = cache;
         this.host = host;
@@ -85,7 +79,7 @@ public final class LogLoader {
         }
         if (storeMetadata.isOrphaned(partition)
                 || storeMetadata.offsets().recoveryPoint(partition) > 0
-                || ClosedLog.highestPosition(fileSystem, storeMetadata, partition) > 0) {
+                || directories.positionsOf(partition).highest() > 0) {
             Warnings.ofLog(
                     "the directory of the log was removed, so the log starts again at offset 0: directory=" + path
                             + ", logEndOffsetBefore=" + storeMetadata.offsets().recoveryPoint(partition)
@@ -93,7 +87,7 @@ public final class LogLoader {
             storeMetadata.beginRun();
             storeMetadata.forget(partition);
         }
-        ClosedLog.deletePositionsInStore(fileSystem, storeMetadata, partition);
+        directories.deletePositionsInStore(partition);
     }
 
     /** Opens or creates a log. Records at or above the limit must not be deleted; a negative one keeps all. */
@@ -123,7 +117,7 @@ public final class LogLoader {
             storeMetadata.forget(partition);
             storeMetadata.offsets().beginAgain(partition);
             if (partition.equals(DirectoryLayout.STANDALONE) && fileSystem.isDirectory(logDir.directory())) {
-                ClosedLog.deletePositionsInStore(fileSystem, storeMetadata, partition);
+                directories.deletePositionsInStore(partition);
             }
             directories.make(partition, topicId);
         }
@@ -177,7 +171,7 @@ public final class LogLoader {
         return isThere
                 ? storeMetadata.offsets().recoveryPoint(partition) > 0 || !layout.isUnfinished(path)
                 : storeMetadata.isOrphaned(partition)
-                        || ClosedLog.highestPosition(fileSystem, storeMetadata, partition) > 0;
+                        || directories.positionsOf(partition).highest() > 0;
     }
 
     private void prepareOnlyCopy(TopicPartition partition, UUID topicId, ClosedLog closed, LogConfig config)

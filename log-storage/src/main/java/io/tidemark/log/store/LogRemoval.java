@@ -63,9 +63,8 @@ public final class LogRemoval {
         }
     }
 
-    public LogRemoval(
-            LogDirectories directories, StoreMetadata storeMetadata, DeferredFileCleanup cleanup, NanoClock clock) {
-        this.directories = directories;
+    public LogRemoval(StoreMetadata storeMetadata, DeferredFileCleanup cleanup, NanoClock clock) {
+        this.directories = storeMetadata.directories();
         this.storeMetadata = storeMetadata;
         this.cleanup = cleanup;
         this.clock = clock;
@@ -115,7 +114,7 @@ public final class LogRemoval {
             // The caller gives up a log whose directory is gone, so its name may be used again.
             storeMetadata.beginRun();
             storeMetadata.forget(partition);
-            ClosedLog.deletePositionsInStore(directories.fileSystem(), storeMetadata, partition);
+            directories.deletePositionsInStore(partition);
         }
         if (!isPresent && (open == null || directories.existing().contains(partition))) {
             return false;
@@ -135,7 +134,7 @@ public final class LogRemoval {
         final List<MappedFile> leased = cleanup.takeBelow(directories.directoryOf(partition));
         final Path renamed = isPresent ? directories.moveAside(partition, suffix) : null;
         storeMetadata.forget(partition);
-        ClosedLog.deletePositionsInStore(directories.fileSystem(), storeMetadata, partition);
+        directories.deletePositionsInStore(partition);
         if (renamed != null && suffix.equals(DELETED)) {
             wait(renamed, leased);
         } else if (renamed != null && suffix.equals(REPLACED)) {

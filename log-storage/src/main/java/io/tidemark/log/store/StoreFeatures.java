@@ -24,23 +24,22 @@ public final class StoreFeatures {
     private StoreFeatures() {}
 
     /** Adds the feature of archives that release 0.4 attached, or that were moved here with their logs. */
-    static StoreState withFoundArchives(FileSystem fileSystem, Path directory, StoreState state) throws IOException {
+    static StoreState withFoundArchives(LogDirectories directories, StoreState state) throws IOException {
         final boolean isFound = !state.features().contains(LogFeature.ARCHIVE)
-                && new LogDirectories(fileSystem, directory)
-                        .existing().stream()
-                                .anyMatch(
-                                        log -> fileSystem.exists(LogFile.REMOTE.in(directory.resolve(log.toString()))));
+                && directories.existing().stream()
+                        .map(log -> LogFile.REMOTE.in(directories.directoryOf(log)))
+                        .anyMatch(directories.fileSystem()::exists);
         return isFound ? state.with(LogFeature.ARCHIVE) : state;
     }
 
     /** Removes the feature of archives if each log that had one was detached or deleted. No log may be open. */
-    static StoreState withoutUnusedArchives(
-            FileSystem fileSystem, Path directory, List<TopicPartition> logs, StoreState state) throws IOException {
+    static StoreState withoutUnusedArchives(LogDirectories directories, List<TopicPartition> logs, StoreState state)
+            throws IOException {
         if (!state.features().contains(LogFeature.ARCHIVE)) {
             return state;
         }
         for (final TopicPartition log : logs) {
-            if (hasArchive(fileSystem, directory.resolve(log.toString()))) {
+            if (hasArchive(directories.fileSystem(), directories.directoryOf(log))) {
                 return state;
             }
         }
@@ -70,7 +69,7 @@ public final class StoreFeatures {
         }
         try (Closeable unused = StoreLock.take(fileSystem, directory)) {
             final StoreFiles files = new StoreFiles(fileSystem, directory);
-            final StoreState state = withFoundArchives(fileSystem, directory, files.readState());
+            final StoreState state = withFoundArchives(new LogDirectories(fileSystem, directory), files.readState());
             for (final LogFeature feature : state.features()) {
                 final int since = EARLIER_RELEASES.indexOf(feature.since());
                 if (since < 0 || since > EARLIER_RELEASES.indexOf(release)) {

@@ -2,6 +2,7 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.checkpoint.WallClockHistory;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.internal.Warnings;
@@ -168,7 +169,7 @@ public final class StoreMaintenance {
             if (checksAll && nowMs >= checkpointsFromMs) {
                 work += storeMetadata.offsets().writeRecoveryPoints(open);
             }
-            storeMetadata.checkpointClock();
+            storeMetadata.checkpointClock(WallClockHistory.NOTED_MS);
         } catch (final NoDescriptorException e) {
             // Retried in a later cycle. Not logged, because initializing a logger opens files.
         } catch (final StorageException e) {

@@ -11,12 +11,12 @@ import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.RecoveredMarker;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.StoreState;
-import io.tidemark.log.checkpoint.WallClockHistory;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.Checkpointed;
+import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.state.StoreClock;
@@ -47,6 +47,7 @@ public final class StoreMetadata {
 
     private final FileSystem fileSystem;
     private final Path directory;
+    private final LogDirectories directories;
     private final StoreFiles files;
     private final StoreClock clock;
     private final OffsetCheckpoints offsets;
@@ -77,12 +78,6 @@ public final class StoreMetadata {
     private boolean isUnclean;
 
     public StoreMetadata(
-            FileSystem fileSystem, Path directory, long intervalNs, EpochClock epochClock, NanoClock nanoClock)
-            throws IOException {
-        this(fileSystem, directory, new StoreFiles(fileSystem, directory), intervalNs, epochClock, nanoClock);
-    }
-
-    StoreMetadata(
             FileSystem fileSystem,
             Path directory,
             StoreFiles files,
@@ -92,6 +87,7 @@ public final class StoreMetadata {
             throws IOException {
         this.fileSystem = fileSystem;
         this.directory = directory;
+        this.directories = new LogDirectories(fileSystem, directory);
         this.files = files;
         this.bootId = fileSystem.bootId();
         this.mountId = fileSystem.mountId(directory);
@@ -127,7 +123,7 @@ public final class StoreMetadata {
 
     /** Makes the next checkpoint right also for the logs that this run does not open. */
     private void takeStartsOfUnclosedLogs() throws IOException {
-        for (final TopicPartition partition : new LogDirectories(fileSystem, directory).existing()) {
+        for (final TopicPartition partition : directories.existing()) {
             try {
                 if (!isClean(partition)) {
                     takeStartFrom(originOf(partition), partition);
@@ -146,7 +142,7 @@ public final class StoreMetadata {
     }
 
     private LogOrigin originOf(TopicPartition partition) throws IOException {
-        return LogOrigin.read(fileSystem, directory.resolve(partition.toString()), about(partition));
+        return LogOrigin.read(fileSystem, directories.directoryOf(partition), about(partition));
     }
 
     private List<TopicPartition> findOrphaned() throws IOException {
@@ -156,9 +152,9 @@ public final class StoreMetadata {
         final boolean isRestored = isBrokers() && copies.areFilesReplaced();
         final boolean isKilled = isMachineSame && unrecoveredAtStop == null && !hasMachineEnded && !isRestored;
         // A log that the store removed keeps a renamed directory until no checkpoint refers to it.
-        final Set<String> movedAside = new LogDirectories(fileSystem, directory).movedAside();
+        final Set<String> movedAside = directories.movedAside();
         for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords(!isBrokers())) {
-            final Path logDir = directory.resolve(partition.toString());
+            final Path logDir = directories.directoryOf(partition);
             final boolean isThere = fileSystem.isDirectory(logDir) || movedAside.contains(partition.toString());
             if (!isThere || hasNoTopicId(logDir)) {
                 lost.add(partition);
@@ -279,6 +275,10 @@ public final class StoreMetadata {
         return offsets;
     }
 
+    public LogDirectories directories() {
+        return directories;
+    }
+
     public Path directory() {
         return directory;
     }
@@ -287,22 +287,16 @@ public final class StoreMetadata {
         return clock;
     }
 
-    /** Persists the clock if the wall clock changed or the last checkpoint is old. */
-    synchronized void checkpointClock() throws IOException {
-        checkpointClock(WallClockHistory.NOTED_MS);
-    }
-
-    private void checkpointClock(long ageMaxMs) throws IOException {
+    /** Persists the clock if the wall clock changed or the last checkpoint has reached an age. */
+    synchronized void checkpointClock(long ageMaxMs) throws IOException {
         if (isRunning && clock.isCheckpointDue(state.clock(), ageMaxMs)) {
             final StoreState next = state.with(clock.checkpoint());
             try {
-                files.writeState(next);
+                write(next);
             } catch (final NoSpaceException e) {
                 // The next successful write includes this update.
                 state = next;
-                return;
             }
-            state = next;
         }
     }
 
@@ -356,11 +350,10 @@ public final class StoreMetadata {
         if (!isRunning) {
             markShrunkLogs();
             final boolean hasUnrecovered = unrecoveredAtStop == null || !unrecoveredAtStop.isEmpty();
-            final boolean isUnsure = hasUnrecovered && offsets.areRecoveryPointsLost();
-            if (hasOrphanedLog() || (isUnsure && !state.equals(StoreState.NEW))) {
+            final boolean isUnsure = hasUnrecovered && offsets.areRecoveryPointsLost() && !state.equals(StoreState.NEW);
+            if (hasOrphanedLog() || isUnsure) {
                 // Record the loss first, because the following writes erase the evidence.
-                final boolean isEveryLog = (isUnsure && !state.equals(StoreState.NEW))
-                        || new LogDirectories(fileSystem, directory).existing().isEmpty();
+                final boolean isEveryLog = isUnsure || directories.existing().isEmpty();
                 write(isEveryLog ? state.withLoss() : withLossOf(orphaned));
                 if (isBrokers()) {
                     orphaned.forEach(offsets::forget);
@@ -400,17 +393,8 @@ public final class StoreMetadata {
 
     /** Bytes of a log's segments, {@code Long.MAX_VALUE} when its directory is gone or cannot be read. */
     static long sizeOf(FileSystem fileSystem, Path logDir) {
-        if (!fileSystem.exists(logDir)) {
-            return Long.MAX_VALUE;
-        }
         try {
-            long sizeBytes = 0;
-            for (final Path file : fileSystem.list(logDir)) {
-                if (file.toString().endsWith(LogFile.SEGMENT.text())) {
-                    sizeBytes += fileSystem.sizeOf(file);
-                }
-            }
-            return sizeBytes;
+            return fileSystem.exists(logDir) ? LastSegment.in(fileSystem, logDir).logBytes() : Long.MAX_VALUE;
         } catch (final IOException e) {
             return Long.MAX_VALUE;
         }
@@ -422,7 +406,7 @@ public final class StoreMetadata {
      * @return false when opening it costs nothing
      */
     public synchronized boolean needsRecovery(TopicPartition partition) {
-        final Path logDir = directory.resolve(partition.toString());
+        final Path logDir = directories.directoryOf(partition);
         final long closedBytes = closedSizeBytes(partition);
         return !isClean(partition)
                 || isRejected(logDir)
@@ -453,8 +437,7 @@ public final class StoreMetadata {
                 state.features());
         // Earlier releases drop this field, and list no features. A log that opens lists its own archive.
         final boolean followsEarlierRelease = !isBrokers() && state.copy().manifestsSince() < 0;
-        final StoreState next =
-                followsEarlierRelease ? StoreFeatures.withFoundArchives(fileSystem, directory, begun) : begun;
+        final StoreState next = followsEarlierRelease ? StoreFeatures.withFoundArchives(directories, begun) : begun;
         offsets.beginRun();
         files.writeState(next);
         files.removeCleanStop();
@@ -496,9 +479,7 @@ public final class StoreMetadata {
     public synchronized void recordControllerEpoch(long epoch) throws IOException {
         if (epoch > state.controllerEpoch()) {
             beginRun();
-            final StoreState next = state.withControllerEpoch(epoch);
-            files.writeState(next);
-            state = next;
+            write(state.withControllerEpoch(epoch));
         }
     }
 
@@ -668,7 +649,7 @@ public final class StoreMetadata {
         }
         offsets.endRun(withOrphaned(existing));
         checkpointClock(CLOSE_CHECKPOINT_MS);
-        write(StoreFeatures.withoutUnusedArchives(fileSystem, directory, existing, state));
+        write(StoreFeatures.withoutUnusedArchives(directories, existing, state));
         if (!isUnclean) {
             final Set<String> unrecovered = new HashSet<>();
             final Map<String, Long> sizes = new HashMap<>();
@@ -681,9 +662,7 @@ public final class StoreMetadata {
             }
             if (state.incarnation() >= 0) {
                 // A snapshot of this run that is copied over the directory must not match the marker.
-                final StoreState next = state.withNextRun();
-                files.writeState(next);
-                state = next;
+                write(state.withNextRun());
             }
             files.writeCleanStop(state, new CleanShutdownMarker(unrecovered, sizes));
         }

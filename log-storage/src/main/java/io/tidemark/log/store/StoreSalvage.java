@@ -186,7 +186,8 @@ public final class StoreSalvage {
             final LogConfig config = LogConfig.defaults();
             final SegmentDirectory logDir = new SegmentDirectory(
                     fileSystem, path, new MappingCache(1, 0, false), config.indexBytes(), config.indexIntervalBytes());
-            final ClosedLog log = new ClosedLog(partition, logDir, store, layout.isImported(path), !store.isBrokers());
+            final ClosedLog log =
+                    new ClosedLog(partition, logDir, store, layout.isImported(path), !store.isBrokers(), false);
             log.removeStaleFiles(true, findings);
             log.salvage(
                     isDryRun ? ClosedLog.Repair.NONE : ClosedLog.Repair.ALL, findings, new DeferredFileCleanup(), null);
