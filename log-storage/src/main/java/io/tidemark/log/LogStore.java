@@ -435,11 +435,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     private UUID assignTopicId(TopicPartition tp, LogUse use) {
-        try {
-            return loader.assignTopicId(tp, use);
-        } catch (final IOException e) {
-            throw failed("topic id cannot be written: log=" + tp, e);
-        }
+        return directories.call("topic id cannot be written: log=" + tp, () -> loader.assignTopicId(tp, use));
     }
 
     private void finishOpening(OpenLog log, UUID topicId, LogUse use) throws IOException {
@@ -549,11 +545,7 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if the directory cannot be read
      */
     public List<TopicPartition> existing() {
-        try {
-            return directories.existing();
-        } catch (final IOException e) {
-            throw failed("data directory cannot be listed", e);
-        }
+        return directories.call("data directory cannot be listed", directories::existing);
     }
 
     /**
@@ -562,11 +554,7 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if the directory cannot be read
      */
     public Optional<UUID> topicIdOf(TopicPartition tp) {
-        try {
-            return directories.topicIdOf(tp);
-        } catch (final IOException e) {
-            throw failed("topic id cannot be read: log=" + tp, e);
-        }
+        return directories.call("topic id cannot be read: log=" + tp, () -> directories.topicIdOf(tp));
     }
 
     /**
@@ -577,11 +565,9 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if an I/O error occurs
      */
     public Optional<String> replicaMetadata(TopicPartition tp) {
-        try {
-            return ReplicaMetadataFile.read(fileSystem, directories.directoryOf(tp));
-        } catch (final IOException e) {
-            throw failed("replica metadata cannot be read: log=" + tp, e);
-        }
+        return directories.call(
+                "replica metadata cannot be read: log=" + tp,
+                () -> ReplicaMetadataFile.read(fileSystem, directories.directoryOf(tp)));
     }
 
     /**
@@ -734,11 +720,7 @@ public final class LogStore implements AutoCloseable {
      */
     public int deleteStrays(Set<UUID> topicIds) {
         requireOpen();
-        try {
-            return removal.deleteStrays(topicIds);
-        } catch (final IOException e) {
-            throw failed("strays cannot be deleted", e);
-        }
+        return directories.call("strays cannot be deleted", () -> removal.deleteStrays(topicIds));
     }
 
     /** Returns the number of deleted logs whose directories {@link #maintain()} has not yet removed. */

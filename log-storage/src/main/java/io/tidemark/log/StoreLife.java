@@ -5,6 +5,7 @@ import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.io.internal.ReserveFiles;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.StoreFeatures;
 import io.tidemark.log.store.StoreMetadata;
@@ -53,8 +54,17 @@ public final class StoreLife {
         return StoreFeatures.prepareDowngrade(WindowsFileSystem.adapt(new SystemFileSystem()), dir, release);
     }
 
-    private StorageException failed(String what, IOException cause) {
-        return LogDirectories.failed(what, directory, cause);
+    /** Returns the result of a step that needs the store to be open. */
+    private <T> T call(String failure, LogDirectories.Step<T> step) {
+        requireOpen.run();
+        return storeMetadata.directories().call(failure, step);
+    }
+
+    private void write(String failure, ReserveFiles.Change change) {
+        call(failure, () -> {
+            change.run();
+            return true;
+        });
     }
 
     /** Returns the identity of the data directory. */
@@ -70,12 +80,7 @@ public final class StoreLife {
      * @throws StorageException if the directory belongs to another broker or cluster, or cannot be written
      */
     public void bind(String clusterId, int nodeId) {
-        requireOpen.run();
-        try {
-            storeMetadata.bind(clusterId, nodeId);
-        } catch (final IOException e) {
-            throw failed("data directory cannot be bound", e);
-        }
+        write("data directory cannot be bound", () -> storeMetadata.bind(clusterId, nodeId));
     }
 
     /** Returns the latest incarnation, or {@link #NO_INCARNATION} if there is none. */
@@ -134,12 +139,8 @@ public final class StoreLife {
      * @return {@link #intactSince()} of this start
      */
     public long beginIncarnation(long incarnation, boolean missedCheckpoints) {
-        requireOpen.run();
-        try {
-            return storeMetadata.beginIncarnation(incarnation, missedCheckpoints);
-        } catch (final IOException e) {
-            throw failed("incarnation cannot be recorded", e);
-        }
+        return call(
+                "incarnation cannot be recorded", () -> storeMetadata.beginIncarnation(incarnation, missedCheckpoints));
     }
 
     /**
@@ -169,12 +170,7 @@ public final class StoreLife {
      * @throws StorageException if the directory cannot be marked as in use
      */
     public List<TopicPartition> lostLogs() {
-        requireOpen.run();
-        try {
-            return storeMetadata.lostLogs();
-        } catch (final IOException e) {
-            throw failed("data directory cannot be marked as in use", e);
-        }
+        return call("data directory cannot be marked as in use", storeMetadata::lostLogs);
     }
 
     /**
@@ -225,12 +221,7 @@ public final class StoreLife {
      * @throws StorageException if it may not be durable
      */
     public void recordControllerEpoch(long epoch) {
-        requireOpen.run();
-        try {
-            storeMetadata.recordControllerEpoch(epoch);
-        } catch (final IOException e) {
-            throw failed("controller epoch cannot be recorded", e);
-        }
+        write("controller epoch cannot be recorded", () -> storeMetadata.recordControllerEpoch(epoch));
     }
 
     /**
@@ -239,11 +230,9 @@ public final class StoreLife {
      * @throws StorageException if it cannot be read
      */
     public synchronized Optional<Duration> retentionAge() {
-        try {
-            return RetentionFile.read(fileSystem, directory);
-        } catch (final IOException e) {
-            throw failed("retention age cannot be read", e);
-        }
+        return storeMetadata
+                .directories()
+                .call("retention age cannot be read", () -> RetentionFile.read(fileSystem, directory));
     }
 
     /**
@@ -253,12 +242,7 @@ public final class StoreLife {
      * @throws StorageException if it may not be durable
      */
     public synchronized void recordRetentionAge(Duration age) {
-        requireOpen.run();
-        try {
-            RetentionFile.write(fileSystem, directory, age);
-        } catch (final IOException e) {
-            throw failed("retention age cannot be recorded", e);
-        }
+        write("retention age cannot be recorded", () -> RetentionFile.write(fileSystem, directory, age));
     }
 
     /** {@return the last saved checkpoint, or {@link MetadataCheckpoint#NONE}} */
@@ -275,11 +259,7 @@ public final class StoreLife {
     public synchronized void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
         requireOpen.run();
         if (!checkpoint.equals(metadataCheckpoint)) {
-            try {
-                checkpoint.write(fileSystem, directory);
-            } catch (final IOException e) {
-                throw failed("metadata checkpoint cannot be saved", e);
-            }
+            write("metadata checkpoint cannot be saved", () -> checkpoint.write(fileSystem, directory));
             metadataCheckpoint = checkpoint;
         }
     }

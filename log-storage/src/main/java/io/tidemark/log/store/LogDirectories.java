@@ -279,6 +279,21 @@ public final class LogDirectories {
         fileSystem.delete(path);
     }
 
+    /** A step that reads or writes the data directory. */
+    @FunctionalInterface
+    public interface Step<T> {
+        T run() throws IOException;
+    }
+
+    /** Returns the result of a step, and reports an I/O error as {@link #failed} does. */
+    public <T> T call(String failure, Step<T> step) {
+        try {
+            return step.run();
+        } catch (final IOException e) {
+            throw failed(failure, directory, e);
+        }
+    }
+
     /** Wraps an I/O error in the data directory; a full disk becomes a {@link DiskFullException}. */
     public static StorageException failed(String what, Path directory, IOException cause) {
         if (cause instanceof FileInUseException) {
