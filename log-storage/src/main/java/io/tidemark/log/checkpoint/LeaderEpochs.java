@@ -58,10 +58,7 @@ public final class LeaderEpochs {
         if (epoch <= latest()) {
             return this;
         }
-        int kept = epochs.length;
-        while (kept > 0 && starts[kept - 1] >= startOffset) {
-            kept--;
-        }
+        final int kept = truncatedTo(startOffset).count();
         final int[] moreEpochs = Arrays.copyOf(epochs, kept + 1);
         final long[] moreStarts = Arrays.copyOf(starts, kept + 1);
         moreEpochs[kept] = epoch;

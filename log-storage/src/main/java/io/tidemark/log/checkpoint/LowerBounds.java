@@ -161,14 +161,6 @@ public final class LowerBounds {
         bounds.write(LogFile.BOUNDS.in(logDirectory), true);
     }
 
-    /** Durably removes the file of a log that is now used as a replica, which would let it become wrong. */
-    public static void remove(FileSystem fileSystem, Path logDirectory) throws IOException {
-        final Path path = LogFile.BOUNDS.in(logDirectory);
-        if (fileSystem.exists(path) && fileSystem.delete(path)) {
-            fileSystem.syncDirectory(logDirectory);
-        }
-    }
-
     /** Whether a valid file existed when this was read. */
     public boolean wasFound() {
         return wasFound;
@@ -337,16 +329,12 @@ public final class LowerBounds {
 
     /** Raises a bound without an fsync. A failure leaves the file behind, which is safe. */
     public void raise(Bound bound, long value) {
-        if (path != null) {
-            raise(bound, value, false);
-        }
+        raise(bound, value, false);
     }
 
     /** Raises the flushed offset as {@link #raise} does, and leaves the file open for the next call. */
     public void raiseFlushedOffset(long offset) {
-        if (path != null) {
-            raise(Bound.FLUSHED_OFFSET, offset, true);
-        }
+        raise(Bound.FLUSHED_OFFSET, offset, true);
     }
 
     /** Closes the file if {@link #raiseFlushedOffset} has left it open. */
@@ -364,7 +352,7 @@ public final class LowerBounds {
     }
 
     private synchronized void raise(Bound bound, long value, boolean keepsOpen) {
-        if (value > values[slot(bound)]) {
+        if (path != null && value > values[slot(bound)]) {
             put(bound, value);
             store(keepsOpen);
         }
@@ -396,21 +384,17 @@ public final class LowerBounds {
 
     /** Makes sure that no power failure leaves a file with a lower bound than this. */
     public void raiseDurably(Bound bound, long value) throws IOException {
-        if (path != null) {
-            setDurably(bound, value, true);
-        }
+        setDurably(bound, value, true);
     }
 
     /** Makes sure that no power failure leaves a file with a higher bound than this. */
     public void lower(Bound bound, long value) throws IOException {
-        if (path != null) {
-            setDurably(bound, value, false);
-        }
+        setDurably(bound, value, false);
     }
 
     private synchronized void setDurably(Bound bound, long value, boolean isRaised) throws IOException {
         final long before = values[slot(bound)];
-        if (isRaised ? value <= before : value >= before) {
+        if (path == null || (isRaised ? value <= before : value >= before)) {
             return;
         }
         put(bound, value);

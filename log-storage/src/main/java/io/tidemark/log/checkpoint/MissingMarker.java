@@ -62,8 +62,6 @@ public final class MissingMarker {
 
     /** Removes the marker durably: the files are back. */
     public static void remove(FileSystem fileSystem, Path directory) throws IOException {
-        if (fileSystem.delete(LogFile.MISSING.in(directory))) {
-            fileSystem.syncDirectory(directory);
-        }
+        SmallFile.delete(fileSystem, LogFile.MISSING.in(directory));
     }
 }

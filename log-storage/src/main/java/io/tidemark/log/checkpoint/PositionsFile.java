@@ -1,13 +1,9 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -163,10 +159,7 @@ public final class PositionsFile {
         }
         final Path temporary = SmallFile.temporaryOf(mirror);
         try {
-            try (FileHandle file = fileSystem.open(temporary, OpenMode.CREATE)) {
-                file.truncate(0);
-                file.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
-            }
+            SmallFile.overwrite(fileSystem, temporary, text);
             fileSystem.rename(temporary, mirror);
         } catch (final IOException e) {
             // A commit must succeed on a full disk. The manifest shows that the positions are missing here.
@@ -178,9 +171,7 @@ public final class PositionsFile {
     /** Durably removes the file, if it exists. */
     public void delete() throws IOException {
         known = null;
-        if (fileSystem.exists(path) && fileSystem.delete(path)) {
-            fileSystem.syncDirectory(SmallFile.parentOf(path));
-        }
+        SmallFile.delete(fileSystem, path);
     }
 
     private static String encode(Map<String, Long> positions) {

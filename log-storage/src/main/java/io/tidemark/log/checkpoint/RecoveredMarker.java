@@ -1,12 +1,8 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
@@ -22,13 +18,9 @@ public final class RecoveredMarker {
     }
 
     public static void write(FileSystem fileSystem, Path directory, String bootId, String mountId) throws IOException {
-        if (bootId.isEmpty() || mountId.isEmpty()) {
-            return;
-        }
-        final byte[] bytes = SmallFile.sealed(content(bootId, mountId)).getBytes(StandardCharsets.UTF_8);
-        try (FileHandle file = fileSystem.open(LogFile.RECOVERED.in(directory), OpenMode.CREATE)) {
-            file.truncate(0);
-            file.write(ByteBuffer.wrap(bytes), 0);
+        if (!bootId.isEmpty() && !mountId.isEmpty()) {
+            final String text = SmallFile.sealed(content(bootId, mountId));
+            SmallFile.overwrite(fileSystem, LogFile.RECOVERED.in(directory), text);
         }
     }
 

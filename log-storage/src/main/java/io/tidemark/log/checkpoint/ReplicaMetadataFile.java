@@ -6,7 +6,6 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -38,10 +37,7 @@ public final class ReplicaMetadataFile {
     public static boolean tryWriteUnsynced(FileSystem fileSystem, Path logDirectory, String text) {
         final Path path = LogFile.REPLICA.in(logDirectory);
         try {
-            try (FileHandle file = fileSystem.open(SmallFile.temporaryOf(path), OpenMode.CREATE)) {
-                file.truncate(0);
-                file.write(StandardCharsets.UTF_8.encode(SmallFile.sealed(text)), 0);
-            }
+            SmallFile.overwrite(fileSystem, SmallFile.temporaryOf(path), SmallFile.sealed(text));
             SmallFile.rename(fileSystem, path);
             return true;
         } catch (final IOException failed) {

@@ -9,7 +9,6 @@ package io.tidemark.log.checkpoint;
  * @param previous the hash before the latest replacement by compaction, which may not have happened yet
  */
 public record SegmentsHash(long below, long current, long previous) {
-    public static final SegmentsHash UNKNOWN = new SegmentsHash(0, 0, 0);
     /** The hash of no segments. */
     public static final long EMPTY = 1;
 

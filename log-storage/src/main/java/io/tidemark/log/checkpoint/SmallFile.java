@@ -37,13 +37,29 @@ public final class SmallFile {
 
     /** The first half of {@link #replace}, which needs disk space and leaves the file unchanged. */
     static void prepare(FileSystem fileSystem, Path path, String content) throws IOException {
-        StoreFileSystem.writeMetadata(fileSystem, () -> {
-            try (FileHandle file = fileSystem.open(temporaryOf(path), OpenMode.CREATE)) {
-                file.truncate(0);
-                file.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8)), 0);
+        StoreFileSystem.writeMetadata(fileSystem, () -> write(fileSystem, temporaryOf(path), content, true));
+    }
+
+    /** Creates or overwrites a file in place and without an fsync, so a crash may leave any part of it. */
+    public static void overwrite(FileSystem fileSystem, Path path, String content) throws IOException {
+        write(fileSystem, path, content, false);
+    }
+
+    private static void write(FileSystem fileSystem, Path path, String content, boolean isForced) throws IOException {
+        try (FileHandle file = fileSystem.open(path, OpenMode.CREATE)) {
+            file.truncate(0);
+            file.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8)), 0);
+            if (isForced) {
                 file.force();
             }
-        });
+        }
+    }
+
+    /** Durably removes a file, if it exists. */
+    public static void delete(FileSystem fileSystem, Path path) throws IOException {
+        if (fileSystem.exists(path) && fileSystem.delete(path)) {
+            fileSystem.syncDirectory(parentOf(path));
+        }
     }
 
     /** The second half of {@link #replace}. */

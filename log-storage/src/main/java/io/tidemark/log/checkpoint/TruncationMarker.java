@@ -4,6 +4,8 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param sizeBytes the size bytes where the last live batch ends
  */
 public record TruncationMarker(long endOffset, int sizeBytes) {
+    private static final Pattern CONTENT = Pattern.compile("version=1\nendOffset=(\\d+)\nsizeBytes=(\\d+)\n");
     /** Writes the marker durably. */
     public void write(FileSystem fileSystem, Path path) throws IOException {
         prepare(fileSystem, path);
@@ -35,13 +38,10 @@ public record TruncationMarker(long endOffset, int sizeBytes) {
             return null;
         }
         final String text = SmallFile.readSealed(fileSystem, path);
-        final String[] lines = text == null ? new String[0] : text.split("\n", -1);
-        if (lines.length == 4
-                && lines[0].equals("version=1")
-                && lines[1].startsWith("endOffset=")
-                && lines[2].startsWith("sizeBytes=")) {
-            final long end = SmallNumber.parse(lines[1].substring("endOffset=".length()));
-            final long size = SmallNumber.parse(lines[2].substring("sizeBytes=".length()));
+        final Matcher content = CONTENT.matcher(text == null ? "" : text);
+        if (content.matches()) {
+            final long end = SmallNumber.parse(content.group(1));
+            final long size = SmallNumber.parse(content.group(2));
             if (end >= 0 && size >= 0 && size <= Integer.MAX_VALUE) {
                 return new TruncationMarker(end, (int) size);
             }

@@ -43,9 +43,7 @@ public record MergeMarker(long baseOffset, long endOffset) {
         if (!replaced.isEmpty()) {
             fileSystem.syncDirectory(logDir.directory());
         }
-        if (fileSystem.delete(path(logDir))) {
-            fileSystem.syncDirectory(logDir.directory());
-        }
+        SmallFile.delete(fileSystem, path(logDir));
     }
 
     /** Completes or cancels the merge that a crash interrupted, and removes deleted files from {@code segments}. */

@@ -8,17 +8,13 @@ import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.SmallNumber;
-import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileInUseException;
-import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.recovery.UnfinishedDirectory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -147,10 +143,7 @@ public final class LogDirectories {
                     + " directory=" + logDir + "; choose another name for the topic");
         }
         makeEmpty(partition, logDir);
-        try (FileHandle file = fileSystem.open(LogFile.PARTITION_METADATA.in(logDir), OpenMode.CREATE)) {
-            file.truncate(0);
-            file.write(ByteBuffer.wrap(PartitionMetadata.encode(topicId).getBytes(StandardCharsets.UTF_8)), 0);
-        }
+        SmallFile.overwrite(fileSystem, LogFile.PARTITION_METADATA.in(logDir), PartitionMetadata.encode(topicId));
     }
 
     private synchronized void makeEmpty(TopicPartition partition, Path logDir) throws IOException {

@@ -6,9 +6,9 @@ import io.tidemark.log.OnCorruption;
 import io.tidemark.log.SalvageReport;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SegmentGaps;
+import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.Findings;
@@ -125,7 +125,7 @@ public final class LogLoader {
         final ClosedLog closed = new ClosedLog(partition, logDir, storeMetadata, isImported, isOnlyCopy, isNew);
         if (!isNew) {
             if (closed.hasUnusedManifest()) {
-                LowerBounds.remove(fileSystem, logDir.directory());
+                SmallFile.delete(fileSystem, LogFile.BOUNDS.in(logDir.directory()));
             }
             removeStaleFiles(closed, logDir.directory(), config);
         }
@@ -335,7 +335,7 @@ public final class LogLoader {
             throws IOException {
         try {
             final RecoveredLog recovered = new LogRecovery(logDir, host.cleanup(), evidence).open();
-            if (evidence.closedSizeBytes() > 0 && fileSystem.exists(LogFile.MISSING.in(logDir.directory()))) {
+            if (evidence.closedSizeBytes() > 0) {
                 MissingMarker.remove(fileSystem, logDir.directory());
             }
             return recovered;
