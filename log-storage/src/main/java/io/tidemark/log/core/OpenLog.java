@@ -45,6 +45,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -309,10 +310,7 @@ public final class OpenLog implements SizeLimit.Counted {
             FailureMarker.write(context.files());
             isMarked = true;
         }
-        if (!status.isUsable()) {
-            return 0;
-        }
-        if (nowMs < retryAtMs) {
+        if (!status.isUsable() || nowMs < retryAtMs) {
             return 0;
         }
         try {
@@ -375,6 +373,15 @@ public final class OpenLog implements SizeLimit.Counted {
         return mustRoll || retention.isActiveDue(nowMs) ? writes.roll() : 0;
     }
 
+    /** Like {@link #rollIfDue}, but returns 0 if the log has failed or was closed, which its next use reports. */
+    public int tryRoll(boolean mustRoll, long nowMs) {
+        try {
+            return rollIfDue(mustRoll, nowMs);
+        } catch (final StorageException | IllegalStateException e) {
+            return 0;
+        }
+    }
+
     /** Unmaps and closes the active segment, or asks the owner thread to if there is one. Blocks on fsync. */
     public int park() {
         flusher.flush();
@@ -420,17 +427,7 @@ public final class OpenLog implements SizeLimit.Counted {
             if (isReleased) {
                 return;
             }
-            stopArchive();
-            final Optional<StorageException> problem;
-            try {
-                problem = ownership.close(() -> {
-                    synchronized (status.flushLock()) {
-                        return Optional.ofNullable(finish());
-                    }
-                });
-            } finally {
-                announceClosed();
-            }
+            final Optional<StorageException> problem = release(() -> Optional.ofNullable(finish()));
             isReleased = true;
             if (problem.isPresent()) {
                 throw problem.get();
@@ -438,9 +435,19 @@ public final class OpenLog implements SizeLimit.Counted {
         }
     }
 
-    private void stopArchive() {
+    /** Stops the archive, waits for the owner, runs the last step under the flush lock, and announces the close. */
+    private <T> T release(Supplier<T> lastStep) {
         if (archive != null) {
             archive.stop();
+        }
+        try {
+            return ownership.close(() -> {
+                synchronized (status.flushLock()) {
+                    return lastStep.get();
+                }
+            });
+        } finally {
+            announceClosed();
         }
     }
 
@@ -508,13 +515,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 return;
             }
             isReleased = true;
-            stopArchive();
-            final Optional<IOException> problem;
-            try {
-                problem = ownership.close(this::retireUnflushed);
-            } finally {
-                announceClosed();
-            }
+            final Optional<IOException> problem = release(this::retireUnflushed);
             if (problem.isPresent()) {
                 throw problem.get();
             }
@@ -522,14 +523,12 @@ public final class OpenLog implements SizeLimit.Counted {
     }
 
     private Optional<IOException> retireUnflushed() {
-        synchronized (status.flushLock()) {
-            try {
-                status.markClosed();
-                retireAll();
-                return Optional.empty();
-            } catch (final IOException e) {
-                return Optional.of(e);
-            }
+        try {
+            status.markClosed();
+            retireAll();
+            return Optional.empty();
+        } catch (final IOException e) {
+            return Optional.of(e);
         }
     }
 

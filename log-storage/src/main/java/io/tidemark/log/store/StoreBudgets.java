@@ -4,6 +4,8 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentScrubber;
 import io.tidemark.log.state.BuilderPool;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -14,8 +16,7 @@ public final class StoreBudgets {
     private final LogStoreConfig limits;
     private final BuilderPool builders = new BuilderPool();
     private final AtomicReference<byte @Nullable []> scrubBuffer = new AtomicReference<>();
-    private @Nullable MappingCache mapping;
-    private @Nullable MappingCache copying;
+    private final Map<Boolean, MappingCache> caches = new HashMap<>();
 
     // Sums over the stores, each of which adds the change of its part.
     final AtomicInteger stores = new AtomicInteger();
@@ -45,16 +46,8 @@ public final class StoreBudgets {
 
     /** Returns the cache for disks on which files can be mapped, or for the others. */
     public synchronized MappingCache cache(boolean canMap) {
-        MappingCache cache = canMap ? mapping : copying;
-        if (cache == null) {
-            cache = new MappingCache(limits.mappingsMax(), limits.indexMemoryBytes(), canMap);
-            if (canMap) {
-                mapping = cache;
-            } else {
-                copying = cache;
-            }
-        }
-        return cache;
+        return caches.computeIfAbsent(
+                canMap, unused -> new MappingCache(limits.mappingsMax(), limits.indexMemoryBytes(), canMap));
     }
 
     byte[] takeScrubBuffer() {

@@ -1,6 +1,5 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.StorageException;
 import io.tidemark.log.core.Archive;
 import io.tidemark.log.core.DurableFutures;
 import io.tidemark.log.core.OpenLog;
@@ -139,11 +138,7 @@ public final class StoreCycles {
         if (log.owners().context().isStandalone()
                 && log.owners().status().isUsable()
                 && RollPolicy.isDueAtClose(log.view().active().size())) {
-            try {
-                log.rollIfDue(true, clock.nowMs());
-            } catch (final StorageException e) {
-                // The log has failed, which its close reports.
-            }
+            log.tryRoll(true, clock.nowMs());
         }
         if (log.isShared() && log.config().cleanupPolicy().compacts()) {
             synchronized (this) {

@@ -1,7 +1,6 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.LogStoreMemory;
-import io.tidemark.log.StorageException;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.segment.MappingCache;
@@ -118,19 +117,10 @@ public final class StoreMemory {
             // Otherwise its owner has probably been asked already.
             if (!active.log.active().hasRequests()) {
                 earlyRolls.incrementAndGet();
-                work += roll(active.log, nowMs);
+                work += active.log.tryRoll(true, nowMs);
             }
         }
         return work;
-    }
-
-    private static int roll(OpenLog log, long nowMs) {
-        try {
-            return log.rollIfDue(true, nowMs);
-        } catch (final StorageException | IllegalStateException e) {
-            // The log failed or was closed, which its next use reports.
-            return 0;
-        }
     }
 
     /** Thread-safe. */

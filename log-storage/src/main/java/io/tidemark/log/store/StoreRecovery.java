@@ -8,9 +8,9 @@ import io.tidemark.log.io.internal.LoggerNames;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -23,7 +23,6 @@ public final class StoreRecovery {
     private final BiFunction<TopicPartition, UUID, OpenLog> opener;
     private final RecoveryListener listener;
     private final int total;
-    private final CountDownLatch left;
     private int done;
     private int failed;
 
@@ -36,10 +35,10 @@ public final class StoreRecovery {
         this.opener = opener;
         this.listener = listener;
         this.total = total;
-        left = new CountDownLatch(total);
     }
 
     public int run(List<TopicPartition> partitions, Executor executor) {
+        final Semaphore finished = new Semaphore(0);
         for (final TopicPartition partition : partitions) {
             final Runnable task = () -> {
                 try {
@@ -49,7 +48,7 @@ public final class StoreRecovery {
                     System.getLogger(LoggerNames.STORE)
                             .log(System.Logger.Level.ERROR, "recovery listener threw: log=" + partition, e);
                 } finally {
-                    left.countDown();
+                    finished.release();
                 }
             };
             try {
@@ -59,19 +58,8 @@ public final class StoreRecovery {
                 task.run();
             }
         }
-        boolean isInterrupted = false;
-        while (true) {
-            try {
-                left.await();
-                break;
-            } catch (final InterruptedException e) {
-                // The store is unusable until the tasks finish; the interrupt is restored afterwards.
-                isInterrupted = true;
-            }
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+        // The store is unusable until the tasks finish.
+        finished.acquireUninterruptibly(total);
         synchronized (this) {
             return failed;
         }

@@ -2,7 +2,6 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
-import io.tidemark.log.StorageException;
 import io.tidemark.log.clean.LogFacts;
 import io.tidemark.log.clean.RetentionDecision;
 import io.tidemark.log.clean.RetentionPolicy;
@@ -217,7 +216,7 @@ public final class StoreRetention {
         int work = 0;
         for (int i = 0; i < logs.size(); i++) {
             final OpenLog log = logs.get(i);
-            work += rollIfDue(log, capped.get(i), nowMs);
+            work += log.tryRoll(capped.get(i).rollsActive(), nowMs);
             if (capped.get(i).dropped() > 0) {
                 due.put(log, log.owners().segments().startChange(newStart(i, capped), truncations.getLong(i)));
             }
@@ -232,15 +231,6 @@ public final class StoreRetention {
             offsets.raiseLogStartsLater(due.values());
         }
         return work + deleteDue();
-    }
-
-    private static int rollIfDue(OpenLog log, RetentionDecision decision, long nowMs) {
-        try {
-            return log.rollIfDue(decision.rollsActive(), nowMs);
-        } catch (final StorageException e) {
-            // The log has failed, which its next use reports. Continue with the others.
-            return 0;
-        }
     }
 
     private int deleteScheduled(List<OpenLog> changed, long nowMs) throws IOException {
