@@ -8,13 +8,8 @@ import java.util.function.BooleanSupplier;
 
 /** The calls from a log to its store. Thread-safe. */
 public interface StoreCallbacks {
-    /** Lowers the durable recovery point of a log before bytes below it may change. */
-    void lowerRecoveryPoint(TopicPartition partition, long offset) throws IOException;
-
-    /**
-     * Lowers the durable checkpoint of a log's high watermark before other bytes may take the place of those below it.
-     */
-    void lowerHighWatermark(TopicPartition partition, long offset) throws IOException;
+    /** Lowers the durable recovery point and high watermark of a log before the bytes below them may change. */
+    void lowerEnd(TopicPartition partition, long recoveryPoint, long highWatermark) throws IOException;
 
     void lowerLogStart(TopicPartition partition, long endOffset, long startOffset) throws IOException;
 

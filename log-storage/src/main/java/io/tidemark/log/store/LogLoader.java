@@ -306,8 +306,8 @@ public final class LogLoader {
                 log.ownership().releaseOwnership();
             }
             // Checkpoints beyond the end describe lost records, not the ones that will replace them.
-            storeMetadata.offsets().lowerRecoveryPoint(partition, log.view().endOffset());
-            storeMetadata.offsets().lowerHighWatermark(partition, log.view().endOffset());
+            final long end = log.view().endOffset();
+            storeMetadata.offsets().lowerEnd(partition, end, end);
             if (found.evidence().isImported()) {
                 finishImport(log, logDir.directory(), topicId);
             }

@@ -183,9 +183,10 @@ public final class OffsetCheckpoints {
         return recoveryPoints.get(partition);
     }
 
-    /** Lowers a recovery point durably, if it is above an offset. */
-    synchronized void lowerRecoveryPoint(TopicPartition partition, long offset) throws IOException {
-        recoveryPoints.lower(partition, offset, offset);
+    /** Durably lowers the recovery point of a log and then its high watermark, each if it is above the given one. */
+    synchronized void lowerEnd(TopicPartition partition, long recoveryPoint, long highWatermark) throws IOException {
+        recoveryPoints.lower(partition, recoveryPoint, recoveryPoint);
+        highWatermarks.lower(partition, highWatermark, highWatermark);
     }
 
     /** Sets a recovery point durably. */
@@ -317,11 +318,6 @@ public final class OffsetCheckpoints {
     /** Returns the high watermark that was checkpointed last, or 0 if there is none. */
     public synchronized long highWatermark(TopicPartition partition) {
         return highWatermarks.get(partition);
-    }
-
-    /** Lowers the checkpoint of a high watermark durably, if it is above an offset. */
-    synchronized void lowerHighWatermark(TopicPartition partition, long offset) throws IOException {
-        highWatermarks.lower(partition, offset, offset);
     }
 
     /**

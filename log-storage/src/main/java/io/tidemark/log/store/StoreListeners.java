@@ -63,13 +63,8 @@ public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     }
 
     @Override
-    public void lowerRecoveryPoint(TopicPartition partition, long offset) throws IOException {
-        storeMetadata.offsets().lowerRecoveryPoint(partition, offset);
-    }
-
-    @Override
-    public void lowerHighWatermark(TopicPartition partition, long offset) throws IOException {
-        storeMetadata.offsets().lowerHighWatermark(partition, offset);
+    public void lowerEnd(TopicPartition partition, long recoveryPoint, long highWatermark) throws IOException {
+        storeMetadata.offsets().lowerEnd(partition, recoveryPoint, highWatermark);
     }
 
     @Override

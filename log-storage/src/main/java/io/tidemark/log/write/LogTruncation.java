@@ -220,8 +220,7 @@ public final class LogTruncation {
             flushPoint.bounds().lower(Bound.FLUSHED_OFFSET, durable);
             flushPoint.bounds().lower(Bound.LOG_START, newEnd);
             progress.resetAbove(durable);
-            context.callbacks().lowerRecoveryPoint(context.partition(), durable);
-            context.callbacks().lowerHighWatermark(context.partition(), newEnd);
+            context.callbacks().lowerEnd(context.partition(), durable, newEnd);
             context.callbacks().lowerLogStart(context.partition(), newEnd, kept == 0 ? newEnd : view.startOffset());
         } catch (final NoSpaceException | NoDescriptorException e) {
             flushPoint.raise(flushed, activeSegment.isWriting());
