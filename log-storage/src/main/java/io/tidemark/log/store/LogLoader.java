@@ -31,7 +31,6 @@ import io.tidemark.log.write.FailureMarker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 
@@ -102,7 +101,13 @@ public final class LogLoader {
                 config.indexIntervalBytes());
         layout.requireSupported(logDir.directory());
         ArchiveOpening.requireRestored(fileSystem, logDir.directory());
-        final boolean isNew = isOnlyCopy ? !hasExisted(partition, topicId) : !directories.isPresent(partition, topicId);
+        final UUID stored = directories.topicIdOf(partition).orElse(null);
+        if (isOnlyCopy && stored != null && !stored.equals(topicId)) {
+            Warnings.ofLog("a log is opened with another topic id, so it starts empty and its directory is renamed with"
+                    + " the suffix " + LogRemoval.STRAY + ": directory=" + logDir.directory() + ", stored=" + stored
+                    + ", given=" + topicId);
+        }
+        final boolean isNew = isOnlyCopy && stored == null ? !hasExisted(partition) : !topicId.equals(stored);
         if (isNew || !isOnlyCopy) {
             storeMetadata.beginRun();
         }
@@ -130,7 +135,10 @@ public final class LogLoader {
             removeStaleFiles(closed, logDir.directory(), config);
         }
         if (isOnlyCopy && !isNew) {
-            prepareOnlyCopy(partition, topicId, closed, config);
+            prepareOnlyCopy(partition, closed, config);
+            if (stored == null) {
+                layout.assignTopicId(logDir.directory(), topicId);
+            }
         }
         LogEvidence evidence = isNew ? LogEvidence.NEW : closed.evidence();
         RecoveredLog recovered;
@@ -153,18 +161,9 @@ public final class LogLoader {
     /** A log whose segments are ready to be used. */
     private record Recovered(ClosedLog closed, LogEvidence evidence, RecoveredLog log, boolean isNew) {}
 
-    /** Whether the log has existed under this id, or under one that cannot be read. Then it must not start over. */
-    private boolean hasExisted(TopicPartition partition, UUID topicId) throws IOException {
+    /** Whether a log whose id cannot be read has existed. Then it must not start over. */
+    private boolean hasExisted(TopicPartition partition) throws IOException {
         final Path path = directories.directoryOf(partition);
-        final Optional<UUID> stored = directories.topicIdOf(partition);
-        if (stored.isPresent() && !stored.get().equals(topicId)) {
-            Warnings.ofLog("a log is opened with another topic id, so it starts empty and its directory is renamed with"
-                    + " the suffix " + LogRemoval.STRAY + ": directory=" + path + ", stored=" + stored.get()
-                    + ", given=" + topicId);
-        }
-        if (stored.isPresent()) {
-            return stored.get().equals(topicId);
-        }
         // The listing tells this name from one that differs in case only. It is too slow for each new log.
         final boolean isThere =
                 fileSystem.isDirectory(path) && directories.existing().contains(partition);
@@ -174,8 +173,7 @@ public final class LogLoader {
                         || directories.positionsOf(partition).highest() > 0;
     }
 
-    private void prepareOnlyCopy(TopicPartition partition, UUID topicId, ClosedLog closed, LogConfig config)
-            throws IOException {
+    private void prepareOnlyCopy(TopicPartition partition, ClosedLog closed, LogConfig config) throws IOException {
         final Path path = directories.directoryOf(partition);
         if (config.onCorruption() == OnCorruption.SALVAGE) {
             if (!trySalvage(closed, ClosedLog.Repair.ALL, path, config)) {
@@ -188,9 +186,6 @@ public final class LogLoader {
             throw new CorruptLogException(
                     "the directory of the log is missing: directory=" + path + ", fromOffset=" + start + ", nextOffset="
                             + Math.max(start, closed.evidence().flushedOffset()) + " or more" + advice(false));
-        }
-        if (directories.topicIdOf(partition).isEmpty()) {
-            layout.assignTopicId(path, topicId);
         }
     }
 
