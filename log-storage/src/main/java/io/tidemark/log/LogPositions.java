@@ -2,14 +2,9 @@ package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
-import io.tidemark.log.checkpoint.SmallFile;
-import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.ForgottenReaders;
-import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.Warnings;
-import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.state.CleanerProgress;
@@ -85,29 +80,6 @@ public final class LogPositions {
                 DirectoryLayout.positionsOf(context.partition(), context.files().directory());
         file = new PositionsFile(context.files().fileSystem(), directory);
         starts = new ReaderStarts(owners);
-
-        if (log.recoveryReport().scanned() || log.recoveryReport().lostOffsets() > 0) {
-            recordRecoveredEnd();
-        }
-    }
-
-    /** A reader in another process may have read records that a crash then lost, so recovery counts as a truncation. */
-    private void recordRecoveredEnd() {
-        final FileSystem fileSystem = context.files().fileSystem();
-        final Path logDirectory = context.files().directory();
-        try {
-            TruncationHistory.read(fileSystem, logDirectory)
-                    .withRecovery(segments.view().endOffset())
-                    .prepare(fileSystem, logDirectory);
-            SmallFile.commit(fileSystem, LogFile.TRUNCATIONS.in(logDirectory));
-        } catch (final NoSpaceException e) {
-            // The log must open on a full disk, so that records can be deleted.
-            Warnings.ofLog("no space to record the log end after a crash: directory=" + logDirectory
-                    + ", logEndOffset=" + segments.view().endOffset()
-                    + "; restart read-only readers that are above this offset from it");
-        } catch (final IOException e) {
-            throw status.fail("log end cannot be recorded after recovery", e);
-        }
     }
 
     /**

@@ -2,7 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.state.LogContext;
@@ -120,11 +120,8 @@ public final class LogProducers {
             context.callbacks().recordFeature(LogFeature.TRANSACTIONS);
         } catch (final IOException e) {
             // The log must open on a full disk. Its next transactional batch repeats the write, or is rejected.
-            System.getLogger(LoggerNames.LOG)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "the data directory is not yet protected from releases without transactions: log="
-                                    + context.partition() + ", cause=" + e + "; check the disk, and restart");
+            Warnings.ofLog("the data directory is not yet protected from releases without transactions: log="
+                    + context.partition() + ", cause=" + e + "; check the disk, and restart");
         }
     }
 

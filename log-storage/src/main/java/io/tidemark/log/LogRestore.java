@@ -14,7 +14,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.recovery.UnfinishedDirectory;
@@ -23,7 +23,6 @@ import io.tidemark.log.store.ArchiveOpening;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -125,8 +124,7 @@ final class LogRestore {
                             + " or copy the intact records with 'tidemark remote restore --salvage'",
                     check.first());
         }
-        System.getLogger(LoggerNames.LOG)
-                .log(Level.WARNING, problem + "; the restored log fails to read those records: directory=" + directory);
+        Warnings.ofLog(problem + "; the restored log fails to read those records: directory=" + directory);
     }
 
     private void downloadIfCompacted(Log log, Manifest manifest, boolean willCompact) throws IOException {
@@ -299,12 +297,9 @@ final class LogRestore {
     }
 
     private void lose(Log log, long nextOffset, CorruptLogException cause) {
-        System.getLogger(LoggerNames.LOG)
-                .log(
-                        Level.WARNING,
-                        "the new log lacks records, which its tails report as lost: directory=" + directory
-                                + ", fromOffset=" + log.logEndOffset() + ", nextOffset=" + nextOffset + ", cause="
-                                + String.valueOf(cause.getMessage()).split(";", 2)[0]);
+        Warnings.ofLog("the new log lacks records, which its tails report as lost: directory=" + directory
+                + ", fromOffset=" + log.logEndOffset() + ", nextOffset=" + nextOffset + ", cause="
+                + String.valueOf(cause.getMessage()).split(";", 2)[0]);
         while (log.logEndOffset() < nextOffset) {
             final long from = log.logEndOffset();
             final byte[] lost = LostBatch.encode(

@@ -12,6 +12,7 @@ import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.store.ArchiveOpening;
 import io.tidemark.log.store.DirectoryLayout;
@@ -237,7 +238,7 @@ public final class RemoteLog implements AutoCloseable {
         final RemoteSummary copied =
                 inStandalone(dir, restore -> restore.copy(point.manifest(), point.endOffset(), current));
         if (point.warning() != null) {
-            System.getLogger(LoggerNames.LOG).log(Level.WARNING, point.warning() + "; directory=" + dir);
+            Warnings.ofLog(point.warning() + "; directory=" + dir);
         }
         return copied;
     }

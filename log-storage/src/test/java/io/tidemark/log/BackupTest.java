@@ -665,6 +665,42 @@ class BackupTest {
     }
 
     @Test
+    void shouldKeepRecordsThatARestoredLogHasReplacedAndCompacted() {
+        final LogConfig compacted =
+                SMALL.toBuilder().cleanupPolicy(CleanupPolicy.COMPACT).build();
+        final Path older = root.resolve("older");
+        final List<String> all;
+        try (Log log = Log.openSingleWriter(source, compacted)) {
+            log.append(new byte[1], new byte[400]);
+            log.backup(older);
+            log.append(new byte[2], new byte[400]);
+            log.backup(backup);
+            all = records(log);
+        }
+        try (Log log = Log.openSingleWriter(older, compacted)) {
+            for (int i = 0; i < 30; i++) {
+                log.append(new byte[3], new byte[400]);
+            }
+            log.compact();
+            assertRejected(StorageException.class, "has lost records that the backup has", () -> log.backup(backup));
+        }
+        assertHolds(all, backup);
+    }
+
+    @Test
+    void shouldFollowATruncationOfALogWithoutPositions() {
+        try (LogStore store = LogStore.open(source, LogStoreConfig.defaults())) {
+            final Log log = store.openLog(new TopicPartition("log", 0), new UUID(1, 1), SMALL);
+            append(log, "a", 10);
+            log.backup(backup);
+            log.truncateTo(4);
+            append(log, "b", 10);
+            log.backup(backup);
+            assertHolds(records(log), backup);
+        }
+    }
+
+    @Test
     void shouldFollowATruncationThatACrashHasFollowed() {
         final LogStore killed = LogStore.open(source, LogStoreConfig.defaults());
         final Log before = killed.openShared("log", SMALL);

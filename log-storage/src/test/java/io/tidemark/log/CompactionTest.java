@@ -343,7 +343,8 @@ class CompactionTest {
             log.backup(directory.resolve("backup"));
             log.compact();
             // The last part has all its records, but not the checksum that the backup knows.
-            assertEquals(log.sizeBytes(), log.backup(directory.resolve("backup")).sizeBytes());
+            assertEquals(
+                    log.sizeBytes(), log.backup(directory.resolve("backup")).sizeBytes());
             assertTrue(log.sizeBytes() > size);
             log.forEachBatch(
                     0, 100, part -> assertTrue(part.sizeInBytes() <= size && part.baseSequence() == part.baseOffset()));

@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
-import com.tngtech.archunit.library.dependencies.Slice;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
@@ -17,6 +16,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.Slice;
 import io.tidemark.log.state.CleanerProgress;
 import io.tidemark.log.state.FlushPoint;
 import io.tidemark.log.state.LogOwners;
@@ -126,12 +126,14 @@ class StructureTest {
             RemoteRange.class,
             ActiveSegment.class);
 
-    private static final DescribedPredicate<Slice> INSIDE_IO =
-            DescribedPredicate.describe("are parts of io", slice -> slice.getNamePart(1).startsWith("io."));
+    private static final DescribedPredicate<Slice> INSIDE_IO = DescribedPredicate.describe(
+            "are parts of io", slice -> slice.getNamePart(1).startsWith("io."));
 
     @ArchTest
-    static final ArchRule NO_PACKAGE_CYCLES_WITHIN_A_LAYER =
-            slices().matching("io.tidemark.log.(**)").that(not(INSIDE_IO)).should().beFreeOfCycles();
+    static final ArchRule NO_PACKAGE_CYCLES_WITHIN_A_LAYER = slices().matching("io.tidemark.log.(**)")
+            .that(not(INSIDE_IO))
+            .should()
+            .beFreeOfCycles();
 
     /** The failure is public because a thread without stack cannot call a method. */
     @ArchTest

@@ -19,13 +19,12 @@ import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.RemoteRange;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Objects;
@@ -353,6 +352,6 @@ public final class ArchiveOwnership {
     }
 
     private void warn(String message) {
-        System.getLogger(LoggerNames.LOG).log(Level.WARNING, message + "; directory=" + directory);
+        Warnings.ofLog(message + "; directory=" + directory);
     }
 }

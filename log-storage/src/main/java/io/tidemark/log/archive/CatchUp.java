@@ -9,12 +9,11 @@ import io.tidemark.log.archive.upload.Manifest;
 import io.tidemark.log.archive.upload.Reclaim;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.ObjectStore;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.segment.SliceLease;
 import io.tidemark.log.state.LogSegments;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.function.Supplier;
 
@@ -79,13 +78,10 @@ final class CatchUp implements Reclaim.Directory {
         }
         log.flusher().flush();
         addReaders(found);
-        System.getLogger(LoggerNames.LOG)
-                .log(
-                        Level.WARNING,
-                        "the log has taken records from its archive that the directory did not have: directory="
-                                + log.owners().context().files().directory() + ", fromOffset=" + fromOffset
-                                + ", nextOffset=" + found.endOffset()
-                                + "; it keeps its own settings and reader positions");
+        Warnings.ofLog("the log has taken records from its archive that the directory did not have: directory="
+                + log.owners().context().files().directory() + ", fromOffset=" + fromOffset
+                + ", nextOffset=" + found.endOffset()
+                + "; it keeps its own settings and reader positions");
     }
 
     /** The missing records may be more than the disk holds. Local retention would delete the present ones anyway. */

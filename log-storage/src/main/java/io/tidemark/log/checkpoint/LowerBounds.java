@@ -161,6 +161,11 @@ public final class LowerBounds {
         bounds.write(LogFile.BOUNDS.in(logDirectory), true);
     }
 
+    /** Whether the log keeps a manifest, as all but replicas do. */
+    public boolean hasFile() {
+        return path != null;
+    }
+
     /** Whether a valid file existed when this was read. */
     public boolean wasFound() {
         return wasFound;

@@ -6,7 +6,7 @@ import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.log.segment.LogView;
@@ -233,12 +233,9 @@ public final class LogCleaner {
 
     private void stopAt(OpenTransaction open) {
         if (openTransaction == null || openTransaction.offset != open.offset) {
-            System.getLogger(LoggerNames.LOG)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "compaction stops at an open Kafka transaction: log=" + context.partition() + ", offset="
-                                    + open.offset + "; the log keeps growing: end the transaction in Kafka and copy the"
-                                    + " log again, or delete the records up to the transaction's last");
+            Warnings.ofLog("compaction stops at an open Kafka transaction: log=" + context.partition() + ", offset="
+                    + open.offset + "; the log keeps growing: end the transaction in Kafka and copy the"
+                    + " log again, or delete the records up to the transaction's last");
         }
         openTransaction = open;
     }
@@ -432,10 +429,7 @@ public final class LogCleaner {
         }
         // Initializing a logger opens files.
         if (status.isUsable() && !NoDescriptorException.explains(cause)) {
-            System.getLogger(LoggerNames.LOG)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            problem(cause) + "; the log keeps growing until a retry succeeds");
+            Warnings.ofLog(problem(cause) + "; the log keeps growing until a retry succeeds");
         }
     }
 

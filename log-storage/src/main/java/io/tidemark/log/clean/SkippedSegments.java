@@ -2,7 +2,7 @@ package io.tidemark.log.clean;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.state.CleanerProgress;
@@ -42,12 +42,9 @@ final class SkippedSegments {
         }
         skipped.add(segment);
         if (reported.add(segment)) {
-            System.getLogger(LoggerNames.LOG)
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "compaction skips a corrupt segment and keeps the tombstones after it until Log.salvage or"
-                                    + " 'tidemark log salvage' has run: log=" + context.partition() + ", file="
-                                    + segment.path() + ", cause=" + corruption.getMessage());
+            Warnings.ofLog("compaction skips a corrupt segment and keeps the tombstones after it until Log.salvage or"
+                    + " 'tidemark log salvage' has run: log=" + context.partition() + ", file="
+                    + segment.path() + ", cause=" + corruption.getMessage());
         }
     }
 

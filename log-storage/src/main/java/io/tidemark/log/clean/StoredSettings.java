@@ -11,7 +11,7 @@ import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.io.internal.LoggerNames;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.state.FlushPoint;
@@ -21,7 +21,6 @@ import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -328,7 +327,7 @@ public final class StoredSettings {
     }
 
     private void warn(String what, String details) {
-        System.getLogger(LoggerNames.LOG).log(Level.WARNING, what + ": directory=" + directory() + details);
+        Warnings.ofLog(what + ": directory=" + directory() + details);
     }
 
     private boolean has(String fileName) {

@@ -1,8 +1,8 @@
 package io.tidemark.log.recovery;
 
 import io.tidemark.log.io.FileHandle;
-import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;

@@ -1,16 +1,18 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.RecoveryReport;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
-import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.ArchiveFill;
 import io.tidemark.log.integrity.Findings;
@@ -213,6 +215,11 @@ final class ClosedLog {
         if (origin.isLive()) {
             bounds.forgetSegments();
         }
+        final RecoveryReport report = log.recoveryReport();
+        if (log.owners().context().isStandalone()
+                && (report.scanned() || report.lostOffsets() > 0 || origin.isForeign())) {
+            recordRecoveredEnd(log.view().endOffset());
+        }
         bounds.describe(log.view());
         if (origin.isForeign()) {
             log.flusher().flush();
@@ -238,6 +245,21 @@ final class ClosedLog {
         }
         if (isOnlyCopy && !isNew && partition.equals(DirectoryLayout.STANDALONE)) {
             mirrorPositions();
+        }
+    }
+
+    /** A reader or a backup may have records that a crash or a restore has lost, so each counts as a truncation. */
+    private void recordRecoveredEnd(long endOffset) throws IOException {
+        final Path directory = logDir.directory();
+        try {
+            TruncationHistory.read(fileSystem, directory)
+                    .withRecovery(endOffset)
+                    .prepare(fileSystem, directory);
+            SmallFile.commit(fileSystem, LogFile.TRUNCATIONS.in(directory));
+        } catch (final NoSpaceException e) {
+            // The log must open on a full disk, so that records can be deleted.
+            Warnings.ofLog("no space to record the log end after a crash: directory=" + directory + ", logEndOffset="
+                    + endOffset + "; restart read-only readers that are above this offset from it");
         }
     }
 

@@ -1,8 +1,8 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.OffsetCheckpoint;
 import io.tidemark.log.checkpoint.OffsetTable;
 import io.tidemark.log.checkpoint.SealedOffsets;
@@ -140,7 +140,8 @@ public final class OffsetCheckpoints {
 
     /** Durably replaces what is stored under a log's name with what the log's own directory says. */
     synchronized void adopt(TopicPartition partition, long recoveryPoint, long startOffset) throws IOException {
-        writeRecoveryPoint(partition, recoveryPoint);
+        // The manifest has the flushed offset, so a higher recovery point can wait for the next checkpoint.
+        recoveryPoints.lower(partition, recoveryPoint, recoveryPoint);
         if (logStart(partition) != startOffset || !logStarts.isWritten()) {
             logStarts.set(Map.of(partition, startOffset));
         }

@@ -394,7 +394,9 @@ public final class StoreMetadata {
     /** Bytes of a log's segments, {@code Long.MAX_VALUE} when its directory is gone or cannot be read. */
     static long sizeOf(FileSystem fileSystem, Path logDir) {
         try {
-            return fileSystem.exists(logDir) ? LastSegment.in(fileSystem, logDir).logBytes() : Long.MAX_VALUE;
+            return fileSystem.exists(logDir)
+                    ? LastSegment.in(fileSystem, logDir).logBytes()
+                    : Long.MAX_VALUE;
         } catch (final IOException e) {
             return Long.MAX_VALUE;
         }

@@ -184,7 +184,7 @@ public final class LogTruncation {
         }
         remaining[kept] = active;
         SmallFile.commit(fileSystem, active.path());
-        if (context.isStandalone()) {
+        if (flushPoint.bounds().hasFile()) {
             // After the files have changed and before an offset is reused. After a crash, the next open records it.
             SmallFile.commit(fileSystem, historyPath());
         }
@@ -237,7 +237,7 @@ public final class LogTruncation {
         if (split != null) {
             new TruncationMarker(active.baseOffset(), position).prepare(fileSystem, markerOf(split));
         }
-        if (context.isStandalone()) {
+        if (flushPoint.bounds().hasFile()) {
             TruncationHistory.read(fileSystem, context.files().directory())
                     .with(active.baseOffset())
                     .prepare(fileSystem, context.files().directory());
@@ -250,7 +250,7 @@ public final class LogTruncation {
 
     private void discardFiles(Segment active, @Nullable Segment split) throws IOException {
         context.files().fileSystem().delete(SmallFile.temporaryOf(active.path()));
-        if (context.isStandalone()) {
+        if (flushPoint.bounds().hasFile()) {
             context.files().fileSystem().delete(SmallFile.temporaryOf(historyPath()));
         }
         if (split != null) {

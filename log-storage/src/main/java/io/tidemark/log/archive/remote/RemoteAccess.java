@@ -5,10 +5,9 @@ import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.RetryingObjectStore;
-import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.io.internal.StoreLocation;
+import io.tidemark.log.io.internal.Warnings;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -137,10 +136,7 @@ public final class RemoteAccess implements AutoCloseable {
                 store.close();
             }
         } catch (final IOException e) {
-            System.getLogger(LoggerNames.LOG)
-                    .log(
-                            Level.WARNING,
-                            failed("store cannot be closed", store, e).getMessage());
+            Warnings.ofLog(failed("store cannot be closed", store, e).getMessage());
         }
     }
 }
