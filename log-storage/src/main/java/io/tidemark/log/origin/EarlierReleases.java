@@ -18,7 +18,7 @@ final class EarlierReleases {
         return !evidence.store().isListed() && evidence.manifest().get(Bound.LOG_START) > 0;
     }
 
-    /** Whether an earlier release has run here since a full manifest was written, and the log is the one that it had. */
+    /** Whether an earlier release has run here since a full manifest was written, and had this very log. */
     static boolean mayHaveChanged(OriginEvidence evidence) {
         final Checkpointed store = evidence.store();
         final CopyEvidence copy = store.state().copy();

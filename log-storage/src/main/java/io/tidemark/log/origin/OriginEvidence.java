@@ -33,7 +33,7 @@ public record OriginEvidence(Checkpointed store, LowerBounds manifest, long logB
         ZERO_TAIL,
         /** The data directory is unused, and the last producer snapshot is one of Kafka. */
         KAFKA_SNAPSHOT,
-        /** The manifest is one of release 0.4, and the positions or settings are newer, so 0.3 may have written them. */
+        /** The manifest is of release 0.4, and the positions or settings are newer, so 0.3 may have written them. */
         NEWER_SMALL_FILES,
         /** The checkpoint of the log starts is older than the log, so it may be that of a deleted log of its name. */
         OLDER_STARTS

@@ -16,6 +16,7 @@ final class SegmentSource {
     /** Bounds the direct buffer that the JDK keeps per thread for reads into the heap. */
     private static final int READ_BYTES_MAX = 128 << 10;
 
+    /** Whether and how the file may be read. */
     enum State {
         /** The file is opened by its name. */
         NAMED,

@@ -136,7 +136,8 @@ public final class RemoteAccess implements AutoCloseable {
                 store.close();
             }
         } catch (final IOException e) {
-            Warnings.ofLog(failed("store cannot be closed", store, e).getMessage());
+            Warnings.ofLog(
+                    String.valueOf(failed("store cannot be closed", store, e).getMessage()));
         }
     }
 }
