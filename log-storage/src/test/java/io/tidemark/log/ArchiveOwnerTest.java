@@ -272,12 +272,6 @@ class ArchiveOwnerTest {
         }
         Files.move(path("log"), path("broken"));
         Files.move(path("backup"), path("log"));
-        // The original may be running in another pod with the same host name and path.
-        final Map<String, byte[]> before = new TreeMap<>(memory.objects());
-        try (Log twin = open("log", config)) {
-            assertFenced(twin, "tidemark remote reclaim");
-        }
-        assertEquals(before, memory.objects());
         admin("log").reclaim();
         try (Log log = open("log", config)) {
             assertRecords(log, 0, 200);
@@ -290,8 +284,9 @@ class ArchiveOwnerTest {
         assertOwner("log", store, 200);
     }
 
+    // The original may be running in another pod with the same host name and path.
     @Test
-    void shouldRejectTheAppendsOfABackupUntilItsArchiveIsReachable() throws Exception {
+    void shouldFenceACopyInTheOriginalsPlaceUntilItIsReclaimed() throws Exception {
         write("log");
         copy("log", "backup");
         write("log");

@@ -90,7 +90,7 @@ class DamageAfterOperatorTest {
         }
         final SmallLog.Stored last = batches.get(RECORDS - 1);
         final Path active = root.resolve("copy/log-0").resolve(last.file().getFileName());
-        overwrite(active, 0, new byte[(int) last.position() - 1]);
+        overwrite(active, 0, new byte[last.position() - 1]);
         assertThrows(CorruptLogException.class, () -> Log.open(root.resolve("copy")));
     }
 
