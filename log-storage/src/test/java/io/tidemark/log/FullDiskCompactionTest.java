@@ -35,7 +35,7 @@ class FullDiskCompactionTest {
     private static final int ALL = DISK / VALUE;
 
     private final TestTime time = new TestTime();
-    private final SmallDisk disk = new SmallDisk(DISK, time);
+    private final SmallDisk disk = new SmallDisk(DISK, 1 << 13, time);
     private final SplittableRandom random = new SplittableRandom(7);
     private final LogStoreConfig.Builder storeConfig = LogStoreConfig.builder().scrubInterval(Duration.ZERO);
     private final LogConfig.Builder config =

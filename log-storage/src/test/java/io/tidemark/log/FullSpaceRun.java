@@ -89,13 +89,14 @@ final class FullSpaceRun implements AutoCloseable {
         this.space = space;
         this.features = features;
         random = new SplittableRandom(seed);
-        disk = new SmallDisk(space == Space.DISK ? BYTES : 1L << 40, time);
         // An archive holds compacted records twice until it has replaced them.
         keys = RECORDS * (space == Space.ARCHIVE ? random.nextInt(10, 30) : random.nextInt(40, 66)) / 100;
         if (space == Space.SIZE_LIMIT) {
             storeConfig.bytesMax(BYTES);
         }
-        config.segmentBytes(random.nextInt(192, 256) << (space == Space.ARCHIVE && random.nextBoolean() ? 20 : 10))
+        final int segmentBytes = random.nextInt(192, 256) << (space == Space.ARCHIVE && random.nextBoolean() ? 20 : 10);
+        disk = new SmallDisk(space == Space.DISK ? BYTES : 1L << 40, Math.min(segmentBytes, 8 * BYTES), time);
+        config.segmentBytes(segmentBytes)
                 .dirtyRatioMin(random.nextBoolean() ? 0.5 : 1)
                 .retentionAge(AGE)
                 .onCorruption(has(Feature.SALVAGE) ? OnCorruption.SALVAGE : OnCorruption.FAIL)

@@ -17,8 +17,8 @@ final class SmallDisk extends ForwardingFileSystem {
     private volatile long totalBytes;
     private volatile long limitBytes;
 
-    SmallDisk(long totalBytes, TestTime time) {
-        this(new MemoryFileSystem(1 << 13), time);
+    SmallDisk(long totalBytes, int mappedBytesMin, TestTime time) {
+        this(new MemoryFileSystem(mappedBytesMin), time);
         resize(totalBytes);
     }
 

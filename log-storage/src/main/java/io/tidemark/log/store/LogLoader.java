@@ -107,7 +107,7 @@ public final class LogLoader {
                     + " the suffix " + LogRemoval.STRAY + ": directory=" + logDir.directory() + ", stored=" + stored
                     + ", given=" + topicId);
         }
-        final boolean isNew = isOnlyCopy && stored == null ? !hasExisted(partition) : !topicId.equals(stored);
+        final boolean isNew = (isOnlyCopy && stored == null) ? !hasExisted(partition) : !topicId.equals(stored);
         if (isNew || !isOnlyCopy) {
             storeMetadata.beginRun();
         }

@@ -39,7 +39,10 @@ public final class MemoryFileSystem implements FileSystem {
     private long ids;
     private int mappings;
 
-    /** Creates an empty file system. A file can grow to {@code mappedBytesMin} beyond its mapping. */
+    /**
+     * Creates an empty file system. The mappings of a file share its bytes up to {@code mappedBytesMin}. A larger one
+     * moves the bytes, so the value must cover each segment above 1 MiB, whose next size a log maps ahead.
+     */
     public MemoryFileSystem(int mappedBytesMin) {
         this.mappedBytesMin = mappedBytesMin;
         nodes.put(Path.of("/").toAbsolutePath(), new Node(true));
@@ -370,7 +373,7 @@ public final class MemoryFileSystem implements FileSystem {
                     throw new IOException("the file is shorter than its mapping: size=" + node.size);
                 }
                 if (writable && size > node.bytes.length) {
-                    // Older mappings keep the bytes that they show now, and a log changes none of those.
+                    // Older mappings keep the bytes that they show now.
                     node.bytes = Arrays.copyOf(node.bytes, Math.max(size, mappedBytesMin));
                 }
                 node.reserve(Math.max(size, mappedBytesMin));
