@@ -83,7 +83,7 @@ class DamageAfterOperatorTest {
             final Path file = root.resolve("copy/log-0").resolve(batch.file().getFileName());
             final byte[] intact = Files.readAllBytes(file);
             if (batch.position() + 2 * SECTOR_BYTES < intact.length) {
-                overwrite(file, batch.position() / SECTOR_BYTES * SECTOR_BYTES, new byte[SECTOR_BYTES]);
+                overwrite(file, batch.position() - batch.position() % SECTOR_BYTES, new byte[SECTOR_BYTES]);
                 assertFalse(Log.verify(root.resolve("copy")).isIntact(), batch::toString);
                 Files.write(file, intact);
             }
@@ -130,7 +130,7 @@ class DamageAfterOperatorTest {
                     SmallLog.batches(data).get(RECORDS - 1 - random.nextInt(random.nextBoolean() ? 4 : RECORDS));
             final boolean isSector = random.nextBoolean();
             if (isSector) {
-                final long from = batch.position() / SECTOR_BYTES * SECTOR_BYTES;
+                final int from = batch.position() - batch.position() % SECTOR_BYTES;
                 overwrite(batch.file(), from, new byte[(int) Math.min(SECTOR_BYTES, Files.size(batch.file()) - from)]);
             } else {
                 batch.flip(random.nextInt(batch.size()), random.nextInt(8));

@@ -80,6 +80,7 @@ final class FullSpaceRun implements AutoCloseable {
     private Log log;
     private long deletedBelow;
     private volatile long openFrom = NONE;
+    private volatile long archiveBytes = BYTES;
     private int transactions;
     private int sequence;
     private int stalls;
@@ -127,7 +128,7 @@ final class FullSpaceRun implements AutoCloseable {
                 && objects.objects().values().stream()
                                 .mapToLong(bytes -> bytes.length)
                                 .sum()
-                        > BYTES) {
+                        > archiveBytes) {
             objects.objects().remove(key);
             throw new NoSpaceException("the store is full: key=" + key);
         }
@@ -201,6 +202,10 @@ final class FullSpaceRun implements AutoCloseable {
         final long deadlineMs = nowMs() + limit.toMillis();
         for (Duration step = STEP; !attempt.succeeds(); step = step.multipliedBy(2)) {
             if (nowMs() >= deadlineMs && has(Feature.ARCHIVE)) {
+                if (space == Space.ARCHIVE && has(Feature.COMPACTION)) {
+                    // As the error advises. The copy of one object must fit beside that object.
+                    archiveBytes += BYTES / 8;
+                }
                 // The uploader has threads of its own.
                 TestDeadline.await("space after " + rejection, () -> {
                     maintain(STEP);

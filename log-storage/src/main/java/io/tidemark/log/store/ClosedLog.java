@@ -84,11 +84,6 @@ final class ClosedLog {
         store.takeStartFrom(origin, partition);
     }
 
-    /** Whether the log has a manifest that it does not keep up to date, or that Kafka has made wrong. */
-    boolean hasUnusedManifest() {
-        return !isOnlyCopy || origin.kind() == LogOrigin.Kind.FROM_KAFKA;
-    }
-
     /** Whether the files are a copy that has not been opened yet. */
     boolean isCopy() {
         return origin.isCopy();

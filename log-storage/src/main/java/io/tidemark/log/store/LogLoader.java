@@ -125,13 +125,13 @@ public final class LogLoader {
                 directories.deletePositionsInStore(partition);
             }
             directories.make(partition, topicId);
+        } else if (!isOnlyCopy || storeMetadata.isFromKafka(partition)) {
+            // A replica would let the manifest become wrong, as Kafka has. Only a log without one counts as imported.
+            SmallFile.delete(fileSystem, LogFile.BOUNDS.in(logDir.directory()));
         }
         final boolean isImported = !isNew && layout.isImported(logDir.directory());
         final ClosedLog closed = new ClosedLog(partition, logDir, storeMetadata, isImported, isOnlyCopy, isNew);
         if (!isNew) {
-            if (closed.hasUnusedManifest()) {
-                SmallFile.delete(fileSystem, LogFile.BOUNDS.in(logDir.directory()));
-            }
             removeStaleFiles(closed, logDir.directory(), config);
         }
         if (isOnlyCopy && !isNew) {

@@ -141,6 +141,10 @@ public final class StoreMetadata {
         }
     }
 
+    boolean isFromKafka(TopicPartition partition) throws IOException {
+        return about(partition).isUnused() && originOf(partition).kind() == LogOrigin.Kind.FROM_KAFKA;
+    }
+
     private LogOrigin originOf(TopicPartition partition) throws IOException {
         return LogOrigin.read(fileSystem, directories.directoryOf(partition), about(partition));
     }
