@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +81,7 @@ final class FullSpaceRun implements AutoCloseable {
     private Log log;
     private long deletedBelow;
     private volatile long openFrom = NONE;
-    private volatile long archiveBytes = BYTES;
+    private final AtomicLong archiveBytes = new AtomicLong(BYTES);
     private int transactions;
     private int sequence;
     private int stalls;
@@ -128,7 +129,7 @@ final class FullSpaceRun implements AutoCloseable {
                 && objects.objects().values().stream()
                                 .mapToLong(bytes -> bytes.length)
                                 .sum()
-                        > archiveBytes) {
+                        > archiveBytes.get()) {
             objects.objects().remove(key);
             throw new NoSpaceException("the store is full: key=" + key);
         }
@@ -204,7 +205,7 @@ final class FullSpaceRun implements AutoCloseable {
             if (nowMs() >= deadlineMs && has(Feature.ARCHIVE)) {
                 if (space == Space.ARCHIVE && has(Feature.COMPACTION)) {
                     // As the error advises. The copy of one object must fit beside that object.
-                    archiveBytes += BYTES / 8;
+                    archiveBytes.addAndGet(BYTES / 8);
                 }
                 // The uploader has threads of its own.
                 TestDeadline.await("space after " + rejection, () -> {
