@@ -357,12 +357,17 @@ class LiveCopyTest {
         final Map<Path, Object> before = segmentKeys();
         final long cleaned = log.cleanedOffset();
         final Path copy = root.resolve("copy");
+        final Path lastSegment = Collections.max(before.keySet());
         copy(files, copy, meanwhile);
         final boolean wasChanged =
                 !segmentKeys().entrySet().containsAll(before.entrySet()) || log.cleanedOffset() != cleaned;
         final SalvageReport preview = Log.verify(copy);
         try {
-            final long lacking = check(what, copy, start, flushed);
+            // Compaction may merge the last listed segment before the copy reaches it. The open reports what it lacks.
+            final boolean hasLastSegment =
+                    Files.exists(copy.resolve(root.resolve("data").relativize(lastSegment)));
+            final long lacking = check(what, copy, start, hasLastSegment ? flushed : 0);
+            assertTrue(hasLastSegment || lacking > 0 || check(what, copy, start, flushed) == 0, what);
             assertTrue(lacking == 0 || preview.problems().toString().contains("lacks records"), what + preview);
             opened++;
         } catch (final CorruptLogException e) {
