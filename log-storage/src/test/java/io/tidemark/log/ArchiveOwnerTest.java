@@ -204,7 +204,7 @@ class ArchiveOwnerTest {
         if (how.equals("copy") || how.equals("host")) {
             copy("old", "log");
             try (Log clone = open("log")) {
-                assertFenced(clone, "to finish a move, remove the original");
+                assertFenced(clone, "remove it to finish a move");
             }
             Directories.deleteAll(path("old"));
         } else {

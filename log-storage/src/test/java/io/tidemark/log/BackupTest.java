@@ -341,6 +341,7 @@ class BackupTest {
                 append(other, "b", 1);
                 other.backup(backup);
                 assertTargetRejected(log, root.resolve("other"), "neither an empty directory nor a backup");
+                assertRejected(IllegalArgumentException.class, "cp -a", () -> log.backup(root.resolve("other/a-0")));
             }
             assertTargetRejected(log, backup, "the backup of another log");
             assertRejected(IllegalArgumentException.class, "neither", () -> Log.backup(backup, root.resolve("other")));
@@ -527,6 +528,21 @@ class BackupTest {
             append(log, "a", 1);
             assertEquals(36, log.upload(TestDeadline.DEADLINE));
             assertEquals(36, log.backup(backup).endOffset());
+        }
+    }
+
+    @Test
+    void shouldNotLetACopyOfARunningLogPassForClosedAfterABackup() throws Exception {
+        final LogStore killed = LogStore.open(source, LogStoreConfig.defaults());
+        final Log log = killed.openShared("log", archived());
+        append(log, "a", 3);
+        log.upload(TestDeadline.DEADLINE);
+        log.backup(backup);
+        killed.abandon();
+        final Path copy = copy(source, root.resolve("copy"));
+        Files.move(source, root.resolve("unseen"));
+        try (Log twin = Log.open(copy)) {
+            assertRejected(WriterFencedException.class, "remote reclaim", () -> twin.upload(TestDeadline.DEADLINE));
         }
     }
 

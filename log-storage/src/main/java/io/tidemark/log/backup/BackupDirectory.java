@@ -80,7 +80,13 @@ final class BackupDirectory implements Closeable {
             throw new IllegalArgumentException("the backup must be outside the log's data directory: backup="
                     + directory + ", directory=" + source + "; choose a directory on another disk");
         }
-        requireEmptyOrBackup(fileSystem, directory);
+        if (requireEmptyOrBackup(fileSystem, directory).isEmpty()
+                && LogDirectories.parse(String.valueOf(directory.getFileName())) != null
+                && fileSystem.exists(LogFile.STORE_STATE.in(directory.resolveSibling("")))) {
+            throw new IllegalArgumentException("a backup is a whole data directory, but the target is the place of one"
+                    + " log in a log store: backup=" + directory + "; nothing was changed; to restore that log, copy"
+                    + " its directory from the backup, as with 'cp -a'");
+        }
         final Closeable lock;
         try {
             lock = StoreLock.take(fileSystem, directory);

@@ -309,10 +309,9 @@ public final class StoredSettings {
         }
     }
 
-    /** Writes the settings if that is still to be done, and records the close. The caller holds the flush lock. */
+    /** Writes the settings if that is still to be done. The caller holds the flush lock. */
     public void finish() throws IOException {
         writeOrRetry();
-        segments.remote().recordClose();
     }
 
     private void reportChanges(Map<String, String> before, Map<String, String> next) {

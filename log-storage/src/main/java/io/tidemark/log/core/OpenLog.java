@@ -491,6 +491,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 cleaner.createCheckpoint();
                 cleaner.storeInheritedRemoval(true);
                 storedSettings.finish();
+                segments.remote().recordClose();
                 flushPoint.bounds().closed(segments.view());
                 // The close stays clean, so that the next open also finds that the log has shrunk.
                 final Segment gone =

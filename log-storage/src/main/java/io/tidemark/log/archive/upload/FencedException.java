@@ -47,7 +47,8 @@ public final class FencedException extends WriterFencedException {
 
     static FencedException copy(ObjectStore store, Origin origin, long archivedEnd) {
         final String advice = origin == Origin.CLONE
-                ? "; to finish a move, remove the original and open this log again"
+                ? "; if the original was closed before the copy and has not run since, remove it to finish a move, and"
+                        + " open this log again"
                 : "; if the original will not be used again, " + RECLAIM;
         return new FencedException(
                 message(store, "the directory is a copy of the log that owns the archive", SEPARATE + advice),
