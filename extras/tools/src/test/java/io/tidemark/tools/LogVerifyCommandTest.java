@@ -34,6 +34,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code log verify} reports each kind of injected corruption, and nothing in a healthy directory. */
 class LogVerifyCommandTest {
@@ -594,6 +595,27 @@ class LogVerifyCommandTest {
         log.close();
         killed.abandon();
         CommandRun run = verify(many);
+        assertEquals(0, run.exitCode(), run.describe());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldAcceptALogThatWasRestoredAloneFromABackup(boolean isKilled) throws IOException {
+        Path data = root.resolve("restored");
+        try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
+            Log log = store.openShared("orders", SMALL);
+            append(log, 0, 0);
+            log.backup(root.resolve("backup"));
+            append(log, 0, 1);
+        }
+        if (isKilled) {
+            LogStore killed = LogStore.open(data, LogStoreConfig.defaults());
+            killed.openShared("orders", SMALL);
+            killed.abandon();
+        }
+        deleteAll(data.resolve("orders-0"));
+        Files.move(root.resolve("backup/orders-0"), data.resolve("orders-0"));
+        CommandRun run = verify(data);
         assertEquals(0, run.exitCode(), run.describe());
     }
 

@@ -92,7 +92,7 @@ public final class LogDirectories {
     }
 
     /** Returns null if the name is not that of a log directory. */
-    static @Nullable TopicPartition parse(String name) {
+    public static @Nullable TopicPartition parse(String name) {
         final int hyphen = name.lastIndexOf('-');
         final String topic = name.substring(0, Math.max(0, hyphen));
         final String digits = name.substring(hyphen + 1);

@@ -22,12 +22,13 @@ final class BroughtLogs {
     static DirectoryState applyTo(DirectoryState state, Path directory) throws IOException {
         Map<String, SmallFiles.Line> store = valuesOf(directory.resolve(DirectoryState.STATE));
         long closedMs = changedMs(directory.resolve(DirectoryState.CLEAN_STOP));
-        // An earlier release leaves the manifests behind, and a copy of everything changes every ctime.
-        if (closedMs == 0
-                || !store.containsKey("manifestsSince")
-                || changedMs(directory.resolve(DirectoryState.META)) > number(store, "filesPlacedMs")) {
+        // An earlier release leaves the manifests behind.
+        if (!store.containsKey("manifestsSince")) {
             return state;
         }
+        // A copy of everything changes every ctime.
+        boolean areTimesOwn =
+                closedMs > 0 && changedMs(directory.resolve(DirectoryState.META)) <= number(store, "filesPlacedMs");
         Set<String> running = new HashSet<>(state.unrecovered());
         Map<String, Long> sizes = new HashMap<>(state.closedSizes());
         Map<String, Long> points = new HashMap<>(state.recoveryPoints());
@@ -35,13 +36,15 @@ final class BroughtLogs {
         for (Path log : PartitionCheck.entriesOf(directory)) {
             Path file = log.resolve("tidemark.bounds");
             String name = String.valueOf(log.getFileName());
-            boolean isLater = name.matches(".+-\\d+") && Math.max(changedMs(log), changedMs(file)) > closedMs;
-            Map<String, SmallFiles.Line> manifest = isLater ? valuesOf(file) : Map.of();
-            if (manifest.containsKey("closedBytes")) {
+            Map<String, SmallFiles.Line> manifest = name.matches(".+-\\d+") ? valuesOf(file) : Map.of();
+            boolean isLater = areTimesOwn && Math.max(changedMs(log), changedMs(file)) > closedMs;
+            // A backup has no home, and no indexes either.
+            boolean isBackup = number(manifest, "home") == 0;
+            if (manifest.containsKey("closedBytes") && (isLater || isBackup)) {
                 sizes.put(name, number(manifest, "closedBytes"));
                 points.put(name, number(manifest, "flushedOffset"));
                 starts.put(name, number(manifest, "logStartOffset"));
-                if (number(manifest, "closedBytes") == 0) {
+                if (isBackup || number(manifest, "closedBytes") == 0) {
                     running.add(name);
                 }
             }
