@@ -4,6 +4,7 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StateReader;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.image.TopicState;
+import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
 import java.util.Collection;
 import java.util.HashSet;
@@ -107,7 +108,10 @@ final class MetadataApplier {
 
     void logFailed(PartitionId id, Throwable cause) {
         roles.logFailed(id, cause);
-        log.logFailed(view.nameOf(id), cause);
+        // The lane has logged a violation, with its own advice.
+        if (!(cause instanceof InvariantException)) {
+            log.logFailed(view.nameOf(id), cause);
+        }
     }
 
     /** Reads all metadata and reconciles the data directory with it. */

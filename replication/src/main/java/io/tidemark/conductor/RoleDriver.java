@@ -8,6 +8,7 @@ import io.tidemark.image.TopicState;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -300,8 +301,12 @@ final class RoleDriver {
         Slot slot = slots.get(id);
         if (slot != null && slot.handle != null && broken.add(id)) {
             slot.isCorrupt = isCorruption(cause);
-            slot.fault = slot.isCorrupt || slot.handle.log().isFailed() ? Fault.LOST : Fault.UNAVAILABLE;
-            slot.needsEpoch = true;
+            slot.staysOffline = cause instanceof InvariantException;
+            boolean mayLackRecords = slot.isCorrupt
+                    || slot.handle.log().isFailed()
+                    || (cause instanceof InvariantException violation && violation.mayLackRecords());
+            slot.fault = mayLackRecords ? Fault.LOST : Fault.UNAVAILABLE;
+            slot.needsEpoch = !slot.staysOffline;
             if (slot.fault == Fault.LOST) {
                 logs.recordLoss(slot.topicPartition());
             }
@@ -356,7 +361,7 @@ final class RoleDriver {
     /** Closes and recovers a failed log, then restores the replica's role. */
     void reopen(PartitionId id) {
         Slot slot = slots.get(id);
-        if (slot != null && broken.remove(id)) {
+        if (slot != null && !slot.staysOffline && broken.remove(id)) {
             TopicPartition name = slot.topicPartition();
             restart(slot, slot.handle == null ? null : () -> logs.close(name));
         }
@@ -536,6 +541,8 @@ final class RoleDriver {
         private boolean isRemoved;
         private Fault fault = Fault.UNAVAILABLE;
         private boolean needsEpoch;
+        /** Set after a violated invariant. Reopening would forget the evidence, and its new epochs would hide it. */
+        private boolean staysOffline;
         /** Whether the cluster has stopped relying on the log since it was last open. */
         private boolean isWithdrawn;
 

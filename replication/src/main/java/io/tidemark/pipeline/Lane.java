@@ -141,7 +141,8 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
                 new FetchPaths(fetches, consumes, fetcher),
                 context,
                 new SyncRequests(sync),
-                new OffsetLookup(loads, this));
+                new OffsetLookup(loads, this),
+                faults);
         completion = new CompletionStage(connections::find, context);
         rejections = new Rejections(completion, consumes);
         service = context.service().create(context, transport, this::nowNs);

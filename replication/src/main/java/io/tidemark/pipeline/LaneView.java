@@ -85,8 +85,22 @@ public final class LaneView {
         Lane lane = agent.lane();
         if (lane != null) {
             lane.partitions().forEach(partition -> {
-                if (partition.append.hasFailed() && !partition.append.isOutdated()) {
+                if (partition.append.hasFailed()
+                        && !partition.append.isOutdated()
+                        && partition.faults.violation() == null) {
                     action.accept(partition.id, partition.log);
+                }
+            });
+        }
+    }
+
+    public static void forEachViolation(LaneAgent agent, BiConsumer<PartitionId, Throwable> action) {
+        Lane lane = agent.lane();
+        if (lane != null) {
+            lane.partitions().forEach(partition -> {
+                Throwable cause = partition.faults.violation();
+                if (cause != null) {
+                    action.accept(partition.id, cause);
                 }
             });
         }

@@ -496,9 +496,11 @@ class LaneDivergenceTest extends LaneFixture {
         cluster.elect(pid, 3, 3);
         cluster.advanceMs(3000);
         assertSameLog(pid, 2, 1, 2);
+        assertEquals(1, cluster.node(2).counters.metrics().violations().count());
 
         electUnclean(pid, 3);
         cluster.advanceMs(3000);
         assertSameLog(pid, 1, 1, 2, 3);
+        assertEquals(0, cluster.node(2).counters.metrics().violations().count());
     }
 }

@@ -312,6 +312,13 @@ public final class BrokerAgents {
         return coordination.watchProblem();
     }
 
+    /** Describes a replica that a violated invariant has stopped, if there is one. Thread-safe. */
+    Optional<String> replicaProblem() {
+        return laneCounters.stream()
+                .flatMap(lane -> lane.metrics().violations())
+                .findFirst();
+    }
+
     public EnsembleView ensemble() {
         return ensemble;
     }

@@ -36,9 +36,9 @@ public final class Probes {
         if (isStopping) {
             return new Result(false, "STOPPING", "the broker is shutting down");
         }
-        Optional<String> watches = running.watchProblem();
-        return watches.isPresent()
-                ? new Result(false, "DEGRADED", watches.get())
+        Optional<String> problem = running.watchProblem().or(running::replicaProblem);
+        return problem.isPresent()
+                ? new Result(false, "DEGRADED", problem.get())
                 : new Result(true, current.status().name(), current.reason());
     }
 

@@ -61,6 +61,7 @@ public enum MetricName {
     BROKERS_BY_RELEASE(GAUGE, "Brokers in the cluster that run the release", "version"),
     CONTROLLER_ACTIVE(GAUGE, "1 if this broker is the controller"),
     CONTROLLER_EPOCH(GAUGE, "The highest controller epoch that this broker knows"),
+    REPLICAS_INCONSISTENT(GAUGE, "Replicas that have stopped because an invariant was violated"),
     REPLICAS_HOSTED(GAUGE, "Replicas on this broker"),
     PARTITIONS_LED(GAUGE, "Partitions that this broker leads"),
     PARTITIONS_UNDER_REPLICATED(GAUGE, "Led partitions with fewer ISR members than their replication factor"),

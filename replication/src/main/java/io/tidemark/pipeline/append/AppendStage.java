@@ -37,6 +37,10 @@ public final class AppendStage {
     }
 
     public void onEvent(ReplicationEvent event) {
+        LanePartition partition = event.partition();
+        if (partition != null && !faults.checkHighWatermark(partition, partition.progress.highWatermark())) {
+            partition.append.fail();
+        }
         switch (event.type()) {
             case PRODUCE -> leader.onProduce(event);
             case REPLICA_DATA -> follower.onReplicaData(event);

@@ -5,9 +5,9 @@ import io.tidemark.fetch.ServedPartition;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.log.Log;
 import io.tidemark.log.StorageException;
+import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
-import io.tidemark.partition.StoreRollback;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneCounters;
 import io.tidemark.pipeline.context.LaneFaults;
@@ -93,14 +93,14 @@ final class RoleChanges {
         }
         PartitionRole role = PartitionRole.of(state, partition.append.self());
         boolean isNewRole = role.isBegunBy(state, known, partition.append.role());
+        if (isNewRole && !mayBegin(partition, role, state.leaderEpoch())) {
+            partition.append.fail();
+            return;
+        }
         event.stateChange.applied(state, role, isNewRole);
         partition.append.apply(state, role);
         compaction.onState(partition, state);
         if (isNewRole && role == PartitionRole.LEADER) {
-            if (state.leaderEpoch() < partition.log.latestEpoch()) {
-                throw new IllegalStateException(StoreRollback.message("partition=" + partition.log.partition()
-                        + ", leaderEpoch=" + state.leaderEpoch() + ", logEpoch=" + partition.log.latestEpoch()));
-            }
             LaneCounters.add(counters.leaderEpochs(), 1);
             try {
                 partition.log.startEpoch(state.leaderEpoch());
@@ -108,6 +108,15 @@ final class RoleChanges {
                 faults.onStorageError(event, partition, e);
             }
         }
+    }
+
+    /** A new role would hide a violation, because it clamps the high watermark to the log. */
+    private boolean mayBegin(LanePartition partition, PartitionRole role, int leaderEpoch) {
+        if (role == PartitionRole.LEADER && leaderEpoch < partition.log.latestEpoch()) {
+            faults.onViolation(partition, InvariantException.epochBelowLog(leaderEpoch, partition.log.latestEpoch()));
+            return false;
+        }
+        return faults.checkHighWatermark(partition, partition.progress.highWatermark());
     }
 
     void onPartitionFailed(ReplicationEvent event) {

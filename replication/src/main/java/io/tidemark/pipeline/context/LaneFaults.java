@@ -4,9 +4,9 @@ import io.tidemark.fetch.PartitionFaults;
 import io.tidemark.fetch.ServedPartition;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
+import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
-import io.tidemark.partition.StoreRollback;
 import io.tidemark.pipeline.event.EventType;
 import io.tidemark.pipeline.event.ReplicationEvent;
 import io.tidemark.pipeline.state.LanePartition;
@@ -69,10 +69,13 @@ public final class LaneFaults implements PartitionFaults {
         return false;
     }
 
-    /** Corruption that was found in the only in-sync replica may be repairable in a new partition state. */
+    /** A new partition state may end a rejected truncation, or make the only in-sync replica's corruption repairable. */
     public void afterProgress(ReplicationEvent event) {
         LanePartition partition = event.partition();
         if (event.stateChange.state() != null && partition != null && partition.progress.role() != PartitionRole.NONE) {
+            if (event.stateChange.isNewRole() && !failed.contains(partition)) {
+                partition.faults.setViolation(null);
+            }
             failIfReplaceable(partition);
         }
     }
@@ -130,19 +133,48 @@ public final class LaneFaults implements PartitionFaults {
         return !touched.isEmpty();
     }
 
-    /** Reports, once per leader epoch, that a follower keeps committed records that its leader lacks. */
-    public void truncationRejected(LanePartition partition, long target) {
-        if (partition.faults.noteRejectedTruncation(partition.progress.leaderEpoch())) {
-            LOG.error(
-                    "Replica keeps its log and stops replicating, because its leader lacks committed records and no"
-                            + " loss is declared: partition={}, leaderEpoch={}, divergesAt={}, highWatermark={}; the"
-                            + " coordination store or the leader's data directory has gone back in time; {}",
-                    partition.log.partition(),
-                    partition.progress.leaderEpoch(),
-                    target,
-                    partition.progress.highWatermark(),
-                    StoreRollback.REPAIR);
+    /**
+     * Returns whether a high watermark lies within the log, and otherwise takes the replica offline. A follower's may
+     * be below the log start, because retention can still be using the value from before a truncation.
+     */
+    public boolean checkHighWatermark(LanePartition partition, long highWatermark) {
+        long start = partition.log.logStartOffset();
+        long end = partition.log.logEndOffset();
+        if (highWatermark <= end && (highWatermark >= start || partition.progress.leader() == null)) {
+            return true;
         }
+        // A log that has failed in a truncation is recovered like any other failed log.
+        if (!partition.append.hasFailed() && !failed.contains(partition)) {
+            onViolation(partition, InvariantException.highWatermarkOutsideLog(highWatermark, start, end));
+        }
+        return false;
+    }
+
+    /** Takes a replica offline until the broker restarts. */
+    public void onViolation(LanePartition partition, InvariantException cause) {
+        fail(partition, cause);
+        report(partition, cause);
+    }
+
+    /**
+     * Reports that a follower keeps committed records that its leader lacks. Its own log is sound, so it stays open and
+     * is compared with the leader of the next epoch.
+     */
+    public void truncationRejected(LanePartition partition, long target) {
+        if (partition.faults.violation() == null) {
+            report(
+                    partition,
+                    InvariantException.undeclaredLoss(
+                            partition.progress.leaderEpoch(), target, partition.progress.highWatermark()));
+        }
+    }
+
+    private static void report(LanePartition partition, InvariantException cause) {
+        partition.faults.setViolation(cause);
+        LOG.error(
+                "The replica of {} keeps its log and stops replicating, because {}",
+                partition.log.partition(),
+                cause.getMessage());
     }
 
     /** Logs only when the count doubles, because the client repeats its request. */

@@ -6,6 +6,7 @@ import io.tidemark.metrics.internal.LatencyRecorder;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.metrics.internal.Traffic;
+import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.state.LanePartition;
@@ -17,6 +18,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** A lane's published metrics. The lane writes, and any thread reads without waiting for it. */
 public final class LaneMetrics {
@@ -80,6 +82,17 @@ public final class LaneMetrics {
         replicas.forEach((id, partition) -> sizes.put(id, partition.log.sizeBytes()));
     }
 
+    /** Describes the replicas that a violated invariant has stopped. */
+    public Stream<String> violations() {
+        return replicas.values().stream().mapMulti((partition, found) -> {
+            InvariantException cause = partition.faults.violation();
+            if (cause != null) {
+                found.accept(
+                        "the replica of " + partition.log.partition() + " has stopped, because " + cause.getMessage());
+            }
+        });
+    }
+
     public void addTopicTraffic(Map<UUID, Traffic.Counts> traffic) {
         topics.forEach((id, topic) -> traffic.merge(id, topic.traffic.counts(), Traffic.Counts::plus));
     }
@@ -91,6 +104,7 @@ public final class LaneMetrics {
         snapshot.add(MetricName.COMMIT_LATENCY_SECONDS, commitLatency);
         snapshot.add(MetricName.CONNECTIONS_OPEN, connections);
         snapshot.add(MetricName.REPLICAS_HOSTED, replicas.size());
+        snapshot.add(MetricName.REPLICAS_INCONSISTENT, violations().count());
         snapshot.max(MetricName.REPLICA_LAG_MAX_RECORDS, 0);
         snapshot.max(MetricName.TRANSACTION_AGE_MAX_SECONDS, 0);
         topics.forEach(

@@ -16,6 +16,7 @@ import io.tidemark.pipeline.connection.InboundConnection;
 import io.tidemark.pipeline.context.ConductorProxy;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneCounters;
+import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.event.AcksCode;
 import io.tidemark.pipeline.event.FetchReply;
 import io.tidemark.pipeline.event.HandoverRequest;
@@ -46,6 +47,7 @@ public final class ProgressStage {
     private final ConsumeService consumes;
     private final FollowerFetcher fetcher;
     private final LaneContext context;
+    private final LaneFaults faults;
     private final SyncRequests syncs;
     private final UnreplicatedRecords unreplicated;
     private final ArrayList<LanePartition> leading = new ArrayList<>();
@@ -64,7 +66,9 @@ public final class ProgressStage {
             FetchPaths paths,
             LaneContext context,
             SyncRequests syncs,
-            OffsetLookup offsetLookup) {
+            OffsetLookup offsetLookup,
+            LaneFaults faults) {
+        this.faults = faults;
         this.partitions = partitions;
         this.fetches = paths.fetches();
         this.consumes = paths.consumes();
@@ -240,6 +244,10 @@ public final class ProgressStage {
         }
         if (event.appendResult.hasGrown()) {
             follower.onAppended(partition.log.logEndOffset());
+        } else if (event.hasFailed() && partition.log.logStartOffset() == partition.log.logEndOffset()) {
+            // An empty log may have moved back to the start of the batch that it then failed to append.
+            follower.onTruncated(partition.log.logStartOffset(), partition.log.logEndOffset());
+            partition.progress.moveHighWatermark(follower.highWatermark());
         }
         if (!event.hasFailed()) {
             FetchReply reply = event.fetchReply;
@@ -482,6 +490,9 @@ public final class ProgressStage {
 
         @Override
         public void highWatermarkAdvanced(long highWatermark) {
+            if (!faults.checkHighWatermark(partition, highWatermark)) {
+                return;
+            }
             partition.progress.moveHighWatermark(highWatermark);
             fetches.onOffsetUpdate(partition.served);
             consumes.onHighWatermark(partition.served);

@@ -1,6 +1,7 @@
 package io.tidemark.pipeline.state;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.partition.InvariantException;
 import org.jspecify.annotations.Nullable;
 
 /** The faults that a lane has seen in one partition. The counts limit how often it logs a fault that repeats. */
@@ -8,7 +9,7 @@ public final class FaultState {
     private @Nullable CorruptLogException corruption;
     private int corruptReads;
     private int corruptReplies;
-    private int truncationRejectedIn = -1;
+    private volatile @Nullable InvariantException violation;
     private boolean isTouched;
 
     /** Keeps the first corruption that was found in the log, and returns whether this is that one. */
@@ -30,11 +31,13 @@ public final class FaultState {
         return ++corruptReplies;
     }
 
-    /** Returns whether this is the first truncation that the follower has rejected in the leader epoch. */
-    public boolean noteRejectedTruncation(int leaderEpoch) {
-        boolean isFirst = truncationRejectedIn != leaderEpoch;
-        truncationRejectedIn = leaderEpoch;
-        return isFirst;
+    public void setViolation(@Nullable InvariantException cause) {
+        violation = cause;
+    }
+
+    /** Returns the violated invariant that has stopped the replica, or null. Any thread may call this. */
+    public @Nullable InvariantException violation() {
+        return violation;
     }
 
     public void markTouched() {

@@ -85,6 +85,23 @@ final class FailureRules {
         }
     }
 
+    /** Call after the other checks of a lane, which name the broken invariant more exactly. */
+    void checkViolations(SimBroker broker) {
+        SimBroker.BrokerProcess process = broker.process();
+        if (process == null || broker.disk().hasCrashed()) {
+            return;
+        }
+        for (LaneAgent lane : process.broker.lanes()) {
+            LaneView.forEachViolation(lane, (partition, cause) -> {
+                throw new SimViolation(
+                        "R-07",
+                        "a replica stopped itself: broker=" + broker.id + ", partition=" + partition + ", "
+                                + cause.getMessage(),
+                        cause);
+            });
+        }
+    }
+
     /**
      * A healthy log also goes offline if it cannot be read. A disk call on one of its files must then have
      * failed in this step, or in a load.

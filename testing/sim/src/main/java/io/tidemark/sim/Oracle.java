@@ -444,6 +444,7 @@ final class Oracle implements SimBroker.Listener {
                 commits.check(model, mirror, view);
             }
         }
+        failures.checkViolations(broker);
     }
 
     void onFetch(SeenRecord.Member follower, UUID topicId, int partition, int epoch, long offset) {
