@@ -8,7 +8,9 @@ import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.security.internal.ScramUsers;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -18,7 +20,8 @@ import java.util.function.Function;
  * Edits the users in a broker's {@code sasl.credentials.file}. The file holds salted hashes, not passwords. Running
  * brokers reload it; connections that have already logged in stay open.
  *
- * <p>A change replaces the file atomically and leaves it readable only by its owner; on Windows it gets the
+ * <p>A change replaces the file atomically and keeps its owner, group and mode. If the caller may not keep them, the
+ * change fails with an {@link IOException}. Only its owner can read a new file. On Windows the file gets the
  * permissions of its directory. Threads and processes may edit it concurrently.
  *
  * <p>All methods throw {@link IllegalArgumentException} if the file is malformed, and leave it unchanged.
@@ -76,35 +79,29 @@ public final class ScramCredentialsFile {
     private List<String> edit(Function<ScramUsers, String> change) throws IOException {
         // Reject a wrong path before a lock file is created next to it.
         readOrCreate();
-        Path target = Files.exists(file) ? file.toRealPath() : file;
+        Path target = DurableFiles.followLinks(file);
+        Path lockFile = target.resolveSibling(target.getFileName() + ".lock");
         synchronized (EDIT_LOCK) {
-            try (FileChannel lock =
-                    FileChannel.open(target.resolveSibling(target.getFileName() + ".lock"), CREATE, WRITE)) {
+            boolean isFirstEdit = Files.notExists(lockFile);
+            try (FileChannel lock = FileChannel.open(lockFile, CREATE, WRITE)) {
+                if (isFirstEdit) {
+                    giveToOwner(lockFile, target);
+                }
                 lock.lock();
                 ScramUsers before = readOrCreate();
-                replace(target, change.apply(before));
+                DurableFiles.replace(target, change.apply(before).getBytes(StandardCharsets.UTF_8));
+                DurableFiles.forceDirectory(Objects.requireNonNull(target.getParent()));
                 return before.names();
             }
         }
     }
 
-    private static void replace(Path target, String text) throws IOException {
-        Path directory = Objects.requireNonNull(target.getParent());
-        boolean isPosix =
-                directory.getFileSystem().supportedFileAttributeViews().contains("posix");
-        // On POSIX systems, temporary files are created with mode 600.
-        Path temporary = Files.createTempFile(directory, ".tidemark-", ".tmp");
+    /** A lock file that root has created must not keep the owner of the credentials from editing them. */
+    private static void giveToOwner(Path lockFile, Path target) {
         try {
-            Files.writeString(temporary, text);
-            if (isPosix && Files.exists(target)) {
-                // After an edit by root, the broker must still be able to read the file.
-                Files.setOwner(temporary, Files.getOwner(target));
-            }
-            DurableFiles.force(temporary);
-            DurableFiles.rename(temporary, target);
-        } finally {
-            Files.deleteIfExists(temporary);
+            Files.setAttribute(lockFile, "posix:owner", Files.getOwner(target), LinkOption.NOFOLLOW_LINKS);
+        } catch (IOException | UnsupportedOperationException ignored) {
+            // The credentials file is new, the system has no such owners, or the edit reports the missing right.
         }
-        DurableFiles.forceDirectory(directory);
     }
 }

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ScramCredentialsFileTest {
     private static final char[] PASSWORD = "open-sesame".toCharArray();
@@ -90,5 +92,41 @@ class ScramCredentialsFileTest {
             assertTrue(edit.get());
         }
         assertEquals(names, file.users());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rw-r-----", "r--r-----", "rw-rw-rw-"})
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "files have no mode there")
+    void shouldKeepOwnerGroupAndMode(String mode) throws IOException {
+        file.put("a", PASSWORD);
+        Path lock = path.resolveSibling("users.lock");
+        Files.delete(lock);
+        if (Files.getAttribute(path, "unix:uid").equals(0)) {
+            Files.setAttribute(path, "unix:uid", 4711);
+            Files.setAttribute(path, "unix:gid", 4712);
+        }
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+        var before = Files.readAttributes(path, "unix:uid,gid,mode");
+
+        file.put("b", PASSWORD);
+        file.remove("a");
+
+        assertEquals(List.of("b"), file.users());
+        assertEquals(before, Files.readAttributes(path, "unix:uid,gid,mode"));
+        assertEquals(Files.getOwner(path), Files.getOwner(lock));
+        try (var files = Files.list(path.getParent())) {
+            assertEquals(List.of(path, lock), files.sorted().toList());
+        }
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege there")
+    void shouldCreateTheFileThatALinkNames() throws IOException {
+        Path link = Files.createSymbolicLink(path.resolveSibling("link"), path.getFileName());
+
+        ScramCredentialsFile.at(link).put("a", PASSWORD);
+
+        assertTrue(Files.isSymbolicLink(link));
+        assertEquals(List.of("a"), file.users());
     }
 }

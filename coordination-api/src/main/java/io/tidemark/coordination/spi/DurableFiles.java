@@ -12,7 +12,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.Objects;
 
 /**
  * Fsyncs and renames on Linux, macOS and Windows, for files outside the log. An interrupt affects none of the methods.
@@ -62,6 +65,69 @@ public final class DurableFiles {
         }
         if (IS_WINDOWS) {
             force(to);
+        }
+    }
+
+    /** Returns the absolute path at which a write to this file arrives, even through a link to a missing file. */
+    public static Path followLinks(Path file) throws IOException {
+        if (Files.isSymbolicLink(file) && Files.notExists(file)) {
+            return followLinks(file.resolveSibling(Files.readSymbolicLink(file)));
+        }
+        return Files.exists(file) ? file.toRealPath() : file.toAbsolutePath();
+    }
+
+    /**
+     * Replaces the content of a user's file with a {@link #rename}. Symbolic links stay. On POSIX systems the file
+     * keeps its owner, group and mode, and a new file gets mode 600.
+     *
+     * @throws IOException if the caller may not give the new file these attributes; the old one is then unchanged
+     */
+    public static void replace(Path file, byte[] content) throws IOException {
+        Path target = followLinks(file);
+        // Nobody else can open a file in this directory, whatever its attributes are meanwhile.
+        Path directory = Files.createTempDirectory(Objects.requireNonNull(target.getParent()), ".tidemark-");
+        Path temporary = directory.resolve("new");
+        try {
+            boolean isPosix =
+                    target.getFileSystem().supportedFileAttributeViews().contains("posix");
+            boolean keepsAccess = isPosix && Files.exists(target);
+            if (keepsAccess) {
+                // Java has no other way to pass on a Linux ACL.
+                Files.copy(target, temporary, StandardCopyOption.COPY_ATTRIBUTES);
+                if (!Files.isWritable(temporary)) {
+                    Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString("rw-------"));
+                }
+            } else {
+                temporary = Files.createTempFile(directory, "new", "");
+            }
+            try (var channel = AsynchronousFileChannel.open(Files.write(temporary, content), WRITE)) {
+                if (keepsAccess) {
+                    keepAccess(target, temporary);
+                }
+                channel.force(true);
+            }
+            rename(temporary, target);
+        } finally {
+            Files.deleteIfExists(temporary);
+            Files.delete(directory);
+        }
+    }
+
+    /** Checks and completes a copy of the attributes, which skips silently what the caller may not set. */
+    private static void keepAccess(Path from, Path to) throws IOException {
+        PosixFileAttributes old = Files.readAttributes(from, PosixFileAttributes.class);
+        String mode = PosixFilePermissions.toString(old.permissions());
+        // An owner outside the file's group cannot keep it, which is harmless if the group has everybody's rights.
+        boolean groupMatters = !mode.substring(3, 6).equals(mode.substring(6));
+        PosixFileAttributes copied = Files.readAttributes(to, PosixFileAttributes.class);
+        if (!copied.owner().equals(old.owner())
+                || (groupMatters && !copied.group().equals(old.group()))) {
+            throw new IOException("this user cannot keep the file's owner and group, so the file is unchanged: file="
+                    + from + ", owner=" + old.owner() + ", group=" + old.group()
+                    + "; run the command as root, or as the owner with that group");
+        }
+        if (!copied.permissions().equals(old.permissions())) {
+            Files.setPosixFilePermissions(to, old.permissions());
         }
     }
 
