@@ -109,6 +109,8 @@ public interface Consumer extends AutoCloseable {
      * RecordHandler}, the record being handled is not included.
      *
      * @throws CommitFailedException if the partitions may belong to another member now; poll to join again
+     * @throws AuthorizationException if the group or a topic is denied; the offsets of the allowed topics of an
+     *     allowed group are stored, and the message names the other topics
      * @throws IllegalStateException if there is no group id
      */
     default void commit() {

@@ -11,8 +11,11 @@ import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.WireFormatException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The rights that group operations need, and the parts of their replies that a caller may see. */
@@ -28,6 +31,9 @@ final class GroupAuthorization {
             GroupRequest.Commit.class, Right.READ,
             GroupRequest.Delete.class, Right.ADMIN,
             GroupRequest.DeleteOffsets.class, Right.ADMIN);
+
+    /** The allowed offsets of a commit, and the reply to send once they are stored. */
+    record PartialCommit(GroupRequest.Commit allowed, GroupReply denial) {}
 
     private GroupAuthorization() {}
 
@@ -50,6 +56,31 @@ final class GroupAuthorization {
             denial = checkTopic(caller, Right.READ, offsets.get(i), image);
         }
         return denial;
+    }
+
+    /** Returns what remains of a denied request, or null. The offsets of a transaction are never divided. */
+    static @Nullable PartialCommit remainder(Caller caller, GroupRequest request, String denial, ClusterImage image) {
+        if (!(request instanceof GroupRequest.Commit commit)
+                || !commit.transaction().isNone()
+                || !caller.may(Right.READ, ResourceType.GROUP, commit.group())) {
+            return null;
+        }
+        List<GroupOffset> allowed = new ArrayList<>();
+        Set<GroupOffset> denied = new LinkedHashSet<>();
+        for (GroupOffset offset : commit.offsets()) {
+            if (caller.may(Right.READ, ResourceType.TOPIC, offset.topic())
+                    && caller.may(Right.READ, ResourceType.TOPIC, actualName(offset, image))) {
+                allowed.add(offset);
+            } else {
+                denied.add(GroupOffset.hidden(offset.topicId()));
+            }
+        }
+        String text = denial + "; only the offsets of the allowed topics were committed: deniedTopics=" + denied.size();
+        return allowed.isEmpty() || denied.isEmpty()
+                ? null
+                : new PartialCommit(
+                        new GroupRequest.Commit(commit.group(), commit.member(), allowed),
+                        GroupReply.of(ErrorCode.AUTHORIZATION_FAILED, text).withOffsets(List.copyOf(denied)));
     }
 
     private static @Nullable String checkTransaction(Caller caller, TransactionRequest request, ClusterImage image) {
@@ -80,9 +111,13 @@ final class GroupAuthorization {
     }
 
     /** Offsets are stored by topic id, which need not belong to the name that the client sent. */
+    private static String actualName(GroupOffset offset, ClusterImage image) {
+        return image.topic(offset.topicId()).map(TopicState::name).orElse(offset.topic());
+    }
+
     private static @Nullable String checkTopic(Caller caller, Right right, GroupOffset offset, ClusterImage image) {
         String denial = caller.check(right, ResourceType.TOPIC, offset.topic());
-        String actual = image.topic(offset.topicId()).map(TopicState::name).orElse(offset.topic());
+        String actual = actualName(offset, image);
         return denial != null || actual.equals(offset.topic())
                 ? denial
                 : caller.check(right, ResourceType.TOPIC, actual);

@@ -2,6 +2,7 @@ package io.tidemark.service;
 
 import io.tidemark.pipeline.connection.ServiceClient;
 import io.tidemark.security.internal.Caller;
+import io.tidemark.service.GroupAuthorization.PartialCommit;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
@@ -10,6 +11,7 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A group request that counts as pending on its connection until it gets its one reply. Owned by the lane. */
 final class GroupExchange {
@@ -20,14 +22,21 @@ final class GroupExchange {
     private static final int SHARED_WRITER_BYTES_MAX = 256 * 1024;
 
     GroupRequest request;
+    private final @Nullable PartialCommit partial;
     private final ServiceClient source;
     private final long correlationId;
     private final int requestBytes;
     private final MessageWriter writer;
     private boolean replied;
 
-    GroupExchange(GroupRequest request, ServiceClient source, GroupRequestDecoder message, MessageWriter writer) {
-        this.request = request;
+    GroupExchange(
+            GroupRequest request,
+            @Nullable PartialCommit partial,
+            ServiceClient source,
+            GroupRequestDecoder message,
+            MessageWriter writer) {
+        this.request = partial == null ? request : partial.allowed();
+        this.partial = partial;
         this.source = source;
         this.correlationId = message.correlationId();
         this.requestBytes = message.encodedLength();
@@ -65,12 +74,15 @@ final class GroupExchange {
         return requestBytes + reply.estimatedBytes();
     }
 
-    void reply(GroupReply reply) {
+    void reply(GroupReply outcome) {
         if (!replied) {
             replied = true;
             source.onUnparked(parkedBytes());
             MessageWriter out;
             try {
+                GroupReply reply = partial != null && outcome.code() == ErrorCode.NONE
+                        ? partial.denial().withCoordinator(outcome.coordinator())
+                        : outcome;
                 Caller caller = source.caller();
                 out = reply.estimatedBytes() > SHARED_WRITER_BYTES_MAX ? new MessageWriter() : writer;
                 GroupCodec.encode(

@@ -115,6 +115,10 @@ public final class GroupService implements LaneService {
         String denial = caller == null || request == null
                 ? null
                 : GroupAuthorization.check(caller, request, context.image().get());
+        GroupAuthorization.PartialCommit partial = caller == null || request == null || denial == null
+                ? null
+                : GroupAuthorization.remainder(
+                        caller, request, denial, context.image().get());
         String noRoom = request instanceof GroupRequest.Heartbeat ? null : source.rejectWait();
         GroupReply reply;
         if (request == null || request.groupsPartition() < 0 || request.groupsPartition() >= GroupsTopic.PARTITIONS) {
@@ -122,7 +126,7 @@ public final class GroupService implements LaneService {
                     ErrorCode.INVALID_REQUEST,
                     "unknown group operation or partition: operation=" + message.operation() + ", groupsPartition="
                             + message.groupsPartition());
-        } else if (denial != null) {
+        } else if (denial != null && partial == null) {
             reply = GroupReply.of(ErrorCode.AUTHORIZATION_FAILED, denial);
         } else if (!olderBrokers(request).isEmpty()) {
             reply = GroupReply.of(
@@ -134,7 +138,7 @@ public final class GroupService implements LaneService {
         } else {
             for (GroupPartition partition : led) {
                 if (partition.number() == request.groupsPartition() && partition.isLeading() && !request.isFind()) {
-                    partition.enqueue(new GroupExchange(request, source, message, writer));
+                    partition.enqueue(new GroupExchange(request, partial, source, message, writer));
                     return true;
                 }
             }

@@ -15,8 +15,10 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.Listener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.log.TopicPartition;
@@ -40,12 +42,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Denials as producers, consumers and admin clients see them. */
 class ClientAuthorizationTest {
     private static final Duration WAIT = TestDeadline.DEADLINE;
     private static final TopicPartition SECRET = new TopicPartition("secret", 0);
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final String PARTIAL = "READ, topic=secret; only the offsets of the allowed topics were committed:"
+            + " deniedTopics=1, notCommitted=[secret]";
 
     @TempDir
     Path root;
@@ -199,6 +205,88 @@ class ClientAuthorizationTest {
             poll(other, seen);
             return seen.contains("secret");
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sync", "async", "automatic", "rebalance", "close"})
+    @Tag("slow")
+    void shouldCommitTheOtherTopicsWhileOneIsDenied(String way) throws IOException {
+        start("alice read topic *", "alice read group mine");
+        Consumer consumer = readBoth(ConsumerConfig.builder()
+                .enableAutoCommit(!way.endsWith("sync"))
+                .autoCommitInterval(way.equals("automatic") ? Duration.ofMillis(10) : Duration.ofHours(1)));
+        reload("alice read topic orders", "alice read group mine");
+        send(trusted.producer(), "orders").join();
+        pollUntil(consumer, new ArrayList<>(), "orders");
+
+        switch (way) {
+            case "sync" -> assertDenied(PARTIAL, consumer::commit);
+            case "async" -> assertDenied(PARTIAL, consumer.commitAsync()::join);
+            case "rebalance" -> consumer.subscribe("orders");
+            case "close" -> consumer.close();
+            default -> {}
+        }
+
+        Cluster.await("the commit", () -> {
+            if (!way.equals("close")) {
+                poll(consumer, new ArrayList<>());
+            }
+            return committed(ORDERS) == 2;
+        });
+    }
+
+    // Commits that wait behind another are merged into one request.
+    @Test
+    @Tag("slow")
+    void shouldFailOnlyTheCommitsThatHaveADeniedTopic() throws IOException {
+        start("alice read topic orders", "alice write topic secret", "alice read group mine");
+        Consumer consumer =
+                alice.consumer(ConsumerConfig.builder().groupId("mine").build());
+        List<CompletableFuture<?>> commits = new ArrayList<>();
+        for (int i = 0; i <= 20; i++) {
+            commits.add(consumer.commitAsync(Map.of(i % 2 == 0 ? ORDERS : SECRET, new OffsetAndMetadata(i))));
+        }
+
+        for (int i = 1; i < 20; i += 2) {
+            assertDenied("READ, topic=secret", commits.get(i)::join);
+            commits.get(i + 1).join();
+        }
+        assertEquals(List.of(20L, -1L), List.of(committed(ORDERS), committed(SECRET)));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldCommitNothingInATransactionOrForADeniedGroup() throws IOException {
+        start("alice read topic *", "alice read group mine");
+        Consumer consumer = readBoth(ConsumerConfig.builder());
+        reload("alice read topic orders", "alice read group mine", "alice write transaction t");
+        Producer producer =
+                alice.producer(ProducerConfig.builder().transactionalId("t").build());
+        producer.beginTransaction();
+
+        String message = assertThrows(TidemarkException.class, () -> producer.sendOffsets(consumer.groupPositions()))
+                .getMessage();
+        assertTrue(message.contains("topic=secret") && !message.contains("were committed"), message);
+        assertThrows(TidemarkException.class, producer::commitTransaction);
+        reload("alice read topic orders");
+        assertDenied("READ, group=mine", consumer::commit);
+
+        assertEquals(-1, committed(ORDERS));
+    }
+
+    private Consumer readBoth(ConsumerConfig.Builder config) {
+        send(trusted.producer(), "orders").join();
+        send(trusted.producer(), "secret").join();
+        Consumer consumer = alice.consumer(config.groupId("mine").build());
+        consumer.subscribe("orders", "secret");
+        pollUntil(consumer, new ArrayList<>(), "orders", "secret");
+        return consumer;
+    }
+
+    private long committed(TopicPartition partition) {
+        OffsetAndMetadata stored =
+                trusted.admin().listConsumerGroupOffsets("mine").get(partition);
+        return stored == null ? -1 : stored.offset();
     }
 
     private static void pollUntil(Consumer consumer, List<String> seen, String... expected) {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TidemarkException;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** Turns a consumer's positions and explicit offsets into commit requests. Consumer thread only, except where noted. */
 final class GroupCommits {
@@ -162,7 +164,8 @@ final class GroupCommits {
                     reported.put(name, new OffsetAndMetadata(log.start()));
                 }))
                 .toArray(CompletableFuture<?>[]::new));
-        final GroupRequests.Callback callback = (reply, failure) -> {
+        final GroupRequests.Callback callback = (reply, ofRequest) -> {
+            final TidemarkException failure = ofRequest == null ? null : ownFailure(offsets, reply, ofRequest);
             if (failure != null) {
                 result.completeExceptionally(failure);
             } else if (lookups.isCompletedExceptionally()) {
@@ -181,6 +184,28 @@ final class GroupCommits {
         } else {
             requests.enqueueCommit(commit.sender, () -> lookups.handle((done, failure) -> offsets), callback);
         }
+    }
+
+    /**
+     * A denial that lists topics says that all other offsets are stored. The request may have merged several commits,
+     * of which only those with a listed topic have failed.
+     */
+    private static @Nullable TidemarkException ownFailure(
+            List<GroupOffset> offsets, GroupReply reply, TidemarkException failure) {
+        if (!(failure instanceof AuthorizationException) || reply.offsets().isEmpty()) {
+            return failure;
+        }
+        final List<String> denied = offsets.stream()
+                .filter(at -> reply.offsets().contains(GroupOffset.hidden(at.topicId())))
+                .map(GroupOffset::topic)
+                .distinct()
+                .sorted()
+                .toList();
+        if (denied.isEmpty()) {
+            return null;
+        }
+        final TidemarkException own = new AuthorizationException(reply.message() + ", notCommitted=" + denied);
+        return failure.outcomeUnknown() ? own.withUnknownOutcome() : own;
     }
 
     /** Prefers the id of the topic that was read, so that a recreated one inherits no position. Client thread only. */
