@@ -7,6 +7,7 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.Endpoint;
 import io.tidemark.metadata.Release;
 import io.tidemark.metrics.Metric;
@@ -151,6 +152,10 @@ public final class Broker implements AutoCloseable {
             lifecycle
                     .security()
                     .warnIfExposed(lifecycle.lanes().get(0).address().join());
+            List<String> hosts = lifecycle.metrics().image().brokers().values().stream()
+                    .map(BrokerRegistration::host)
+                    .toList();
+            DefaultHost.warning(config, hosts).ifPresent(LOG::warn);
             return broker;
         } catch (RuntimeException | Error thrown) {
             BrokerStartException failed = thrown instanceof BrokerStartException explained
