@@ -7,6 +7,7 @@ import io.tidemark.text.LogText;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,6 +22,9 @@ public final class BrokerSecurity {
     private final AccessControl access;
     private final @Nullable ReloadingUsers users;
     private final @Nullable LoginSource login;
+
+    /** Used only by the thread that reloads. */
+    private boolean hasCertificateProblem;
 
     private BrokerSecurity(SecurityConfig config) {
         this.config = config;
@@ -155,6 +159,11 @@ public final class BrokerSecurity {
     public void reload() {
         access.reload();
         tls.reload();
+        Optional<String> problem = tls.certificates().problem();
+        if (problem.isPresent() && !hasCertificateProblem) {
+            LOG.warn("the broker is not healthy, because new TLS connections fail: {}", problem.get());
+        }
+        hasCertificateProblem = problem.isPresent();
         if (users != null) {
             users.reload();
             if (login != null) {

@@ -9,6 +9,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -40,7 +41,12 @@ public final class TlsEngines {
             "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
-    private record Material(TlsFiles files, SSLContext context, X509ExtendedTrustManager trust, List<String> suites) {}
+    private record Material(
+            TlsFiles files,
+            SSLContext context,
+            X509ExtendedTrustManager trust,
+            List<String> suites,
+            OwnCertificates own) {}
 
     private final SecurityConfig config;
     private final boolean isBroker;
@@ -94,6 +100,12 @@ public final class TlsEngines {
     Set<String> ownSubjects() {
         Material current = material;
         return current == null ? Set.of() : current.files.subjects();
+    }
+
+    /** Returns the certificates that a broker presents now. */
+    public OwnCertificates certificates() {
+        Material current = material;
+        return current == null ? OwnCertificates.NONE : current.own;
     }
 
     public SSLEngine newServerEngine() {
@@ -167,7 +179,12 @@ public final class TlsEngines {
             boolean isStable = !isBroker || (lastRead != null && files.hasSameContents(lastRead));
             lastRead = files;
             if (isStable && !files.hasSameContents(current.files)) {
-                material = load(files);
+                Material next = load(files);
+                Optional<String> problem = next.own.problem();
+                if (problem.isPresent() && current.own.problem().isEmpty()) {
+                    throw new IllegalArgumentException(problem.get());
+                }
+                material = next;
                 LOG.info(
                         "reloaded the TLS files: keyStore={}, trustStore={}",
                         config.keyStore().orElse(null),
@@ -202,7 +219,9 @@ public final class TlsEngines {
             trial.setUseClientMode(true);
             trial.setSSLParameters(parameters(suites));
             trial.beginHandshake();
-            return new Material(files, context, trust, suites);
+            OwnCertificates own =
+                    isBroker ? OwnCertificates.of(files.chains(), trust.getAcceptedIssuers()) : OwnCertificates.NONE;
+            return new Material(files, context, trust, suites, own);
         } catch (GeneralSecurityException | SSLException e) {
             throw new IllegalArgumentException(
                     "cannot initialize TLS: cause=" + e.getMessage()

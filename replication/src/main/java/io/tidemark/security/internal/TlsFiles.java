@@ -16,13 +16,14 @@ import java.security.KeyStoreException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -41,7 +42,7 @@ final class TlsFiles {
     private static final String PEM_START = "-----BEGIN";
     private static final Pattern ENCRYPTED_KEY = Pattern.compile("BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED");
     private static final String GENERAL_ADVICE = "check its contents, format and password";
-    private static final List<String> KEY_TYPES = List.of("RSA", "EC", "EdDSA");
+    private static final List<String> KEY_TYPES = List.of("RSA", "RSASSA-PSS", "EC", "EdDSA");
 
     private final SecurityConfig config;
 
@@ -120,20 +121,24 @@ final class TlsFiles {
     }
 
     Set<String> subjects() {
-        Set<String> subjects = new HashSet<>();
+        return chains().stream()
+                .map(chain -> chain[0].getSubjectX500Principal().getName())
+                .collect(Collectors.toSet());
+    }
+
+    List<X509Certificate[]> chains() {
+        List<X509Certificate[]> chains = new ArrayList<>();
         for (KeyManager manager : keyManagers()) {
             if (manager instanceof X509KeyManager own) {
                 for (String algorithm : KEY_TYPES) {
                     for (String alias :
                             Objects.requireNonNullElse(own.getClientAliases(algorithm, null), new String[0])) {
-                        subjects.add(own.getCertificateChain(alias)[0]
-                                .getSubjectX500Principal()
-                                .getName());
+                        chains.add(own.getCertificateChain(alias));
                     }
                 }
             }
         }
-        return subjects;
+        return chains;
     }
 
     private static void checkKeys(KeyStore store, char[] password) throws GeneralSecurityException {
