@@ -155,13 +155,26 @@ class BrokerHttpTest {
             awaitBody(
                     http,
                     "/api/cluster",
-                    "Broker 3 is down",
+                    "a broker is down: broker=3",
                     "\"isr\":[2],\"highWatermark\":2,\"replicaLag\":1,\"groupLag\":2",
                     "\"topic\":\"t\",\"partitions\":[0],\"from\":3");
             assertEquals(200, http.get("/health").status());
             client.admin().deleteRecords("t", 0, 1);
             awaitBody(http, "/api/cluster", "\"logStartOffset\":1,");
             checkGroupWithoutCommits(client, http);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("long")
+    void shouldShowARegisteredBrokerThatCannotBeReached() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                Cluster cluster = new Cluster(root)) {
+            RawHttp http = http(cluster.start(1, config -> config.httpListen(ANY_PORT)));
+            cluster.start(2, config -> config.advertisedPort(silent.getLocalPort()));
+
+            awaitBody(http, "/api/cluster", "state: broker=2, address=127.0.0.1:" + silent.getLocalPort());
         }
     }
 

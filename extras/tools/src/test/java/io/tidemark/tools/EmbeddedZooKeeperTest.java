@@ -100,7 +100,7 @@ class EmbeddedZooKeeperTest {
             assertTrue(degraded.out().contains("embedded ZooKeeper is down: member=3"), degraded.out());
             assertTrue(degraded.out().contains("\"ensembleMembers\""), degraded.out());
             assertTrue(get(plain, "/health").contains("\"state\":\"DOWN\""));
-            assertTrue(get(plain, "/api/cluster").contains("Member 3 of the embedded ZooKeeper is down"));
+            assertTrue(get(plain, "/api/cluster").contains("embedded ZooKeeper is down: member=3"));
             assertTrue(get(plain, "/metrics").contains("tidemark_ensemble_member_voting{member=\"3\"} 0"));
 
             second.close();

@@ -3,6 +3,7 @@ package io.tidemark.broker.internal;
 import io.tidemark.partition.PartitionId;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Offsets and consumer groups, as their leaders and coordinators reported them.
@@ -14,6 +15,7 @@ import java.util.Map;
  * @param groups ordered by id
  * @param hasAllGroups false if a coordinator did not reply
  * @param unsampledGroups the number of groups for which the sample had no memory
+ * @param counters has an entry for each broker that was asked, which is empty if it did not reply
  */
 public record ClusterSample(
         long timeMs,
@@ -22,8 +24,10 @@ public record ClusterSample(
         Map<PartitionId, Long> replicaLags,
         List<Group> groups,
         boolean hasAllGroups,
-        int unsampledGroups) {
-    public static final ClusterSample NONE = new ClusterSample(0, Map.of(), Map.of(), Map.of(), List.of(), false, 0);
+        int unsampledGroups,
+        Map<Integer, Optional<Map<String, Long>>> counters) {
+    public static final ClusterSample NONE =
+            new ClusterSample(0, Map.of(), Map.of(), Map.of(), List.of(), false, 0, Map.of());
     public static final long UNKNOWN = -1;
 
     private static final int STUCK_MS = 30_000;

@@ -60,15 +60,16 @@ final class SampleReader {
     ClusterSample readCluster() {
         List<PartitionId> all = new ArrayList<>();
         image.forEachPartition((id, state) -> all.add(id));
-        return read(id -> true, all);
+        return read(id -> true, all, image.brokers().keySet());
     }
 
     /** Reads the groups that a broker coordinates, and the partitions that they consume. */
     ClusterSample readGroupsOf(int brokerId) {
-        return read(id -> leaderOf(id) == brokerId, List.of());
+        return read(id -> leaderOf(id) == brokerId, List.of(), Set.of());
     }
 
-    private ClusterSample read(Predicate<PartitionId> isWantedCoordinator, List<PartitionId> partitions) {
+    private ClusterSample read(
+            Predicate<PartitionId> isWantedCoordinator, List<PartitionId> partitions, Set<Integer> brokers) {
         List<PartitionId> coordinators = image.topics().stream()
                 .filter(TopicState::isInternal)
                 .flatMap(topic -> IntStream.range(0, GroupsTopic.PARTITIONS)
@@ -99,7 +100,8 @@ final class SampleReader {
                 progress.replicaLags(),
                 List.copyOf(groups),
                 found.isComplete() && online.size() == coordinators.size(),
-                found.unread());
+                found.unread(),
+                cluster.counters(brokers));
     }
 
     private ClusterReader.Progress<PartitionId> progress(Set<PartitionId> partitions) {

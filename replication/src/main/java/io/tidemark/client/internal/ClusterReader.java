@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.internal.admin.DescribeBrokerCall;
 import io.tidemark.client.internal.agent.Call;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.CoordinatorRoute;
@@ -19,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Bulk reads for monitoring. Unlike the admin's, their requests run concurrently, and one that fails leaves only a gap
@@ -133,6 +136,16 @@ public final class ClusterReader {
                 Collections.unmodifiableMap(starts),
                 Collections.unmodifiableMap(ends),
                 Collections.unmodifiableMap(lags));
+    }
+
+    /** Returns the counters of each of these brokers, or empty for one that does not reply. */
+    public Map<Integer, Optional<Map<String, Long>>> counters(Set<Integer> brokers) {
+        final Map<Integer, DescribeBrokerCall> calls = new HashMap<>();
+        brokers.forEach(id -> calls.put(id, new DescribeBrokerCall(id, context.metadata(), deadlineNs())));
+        final Map<Integer, DescribeBrokerCall.Reply> replies = askAll(calls);
+        return brokers.stream()
+                .collect(Collectors.toMap(
+                        id -> id, id -> Optional.ofNullable(replies.get(id)).map(DescribeBrokerCall.Reply::counters)));
     }
 
     /** Returns the results of the calls that succeed. */

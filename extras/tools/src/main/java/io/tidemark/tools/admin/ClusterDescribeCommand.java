@@ -5,6 +5,8 @@ import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.Client;
 import io.tidemark.client.DrainState;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.admin.ClusterHealth;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.tools.cli.ClientCommand;
 import java.time.Duration;
 import java.util.HashMap;
@@ -34,15 +36,15 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
             Admin admin = client.admin();
             ClusterReport report = ClusterReport.of(admin.describeCluster(), ClusterReport.allTopics(admin));
             Map<Integer, Map<String, Long>> counters = counters(admin, report);
-            ClusterHealth health =
-                    ClusterHealth.of(report, counters, EnsembleReport.ask(admin, counters.keySet(), err()));
+            EnsembleReport ensemble = EnsembleReport.ask(admin, counters.keySet(), err());
+            ClusterHealth health = ClusterHealth.of(report, counters, ensemble.members());
             ReleaseReport releases = ReleaseReport.ask(admin, report.brokers(), counters.keySet(), err());
             Map<Integer, DrainState> drained = drained(admin, report, health);
             if (json) {
                 ClusterPrinter.json(out(), report, health, releases, drained);
             } else {
                 ClusterPrinter.table(out(), report, releases);
-                health.ensemble().table(out());
+                ensemble.table(out());
                 releases.lines(out());
                 drained.forEach((broker, state) -> out().println(ClusterPrinter.name(state) + ": broker=" + broker));
                 ClusterPrinter.problems(out(), health);

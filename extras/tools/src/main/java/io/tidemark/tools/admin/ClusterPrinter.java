@@ -5,6 +5,8 @@ import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.DrainState;
 import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.internal.admin.ClusterHealth;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
@@ -127,7 +129,7 @@ final class ClusterPrinter {
         }
         json.writeEndArray();
         releases.write(json);
-        health.ensemble().write(json);
+        new EnsembleReport(health.ensemble()).write(json);
         json.writeArrayFieldStart("brokers");
         for (BrokerDescription broker : cluster.brokers()) {
             json.writeStartObject();

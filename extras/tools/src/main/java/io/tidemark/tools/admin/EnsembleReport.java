@@ -7,7 +7,6 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.EnsembleMember.State;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -57,18 +56,6 @@ record EnsembleReport(List<EnsembleMember> members) {
 
     private static long known(List<EnsembleMember> view) {
         return view.stream().filter(member -> member.state() != State.UNKNOWN).count();
-    }
-
-    List<String> problems() {
-        List<String> problems = new ArrayList<>();
-        for (EnsembleMember member : members) {
-            if (member.state().isMissing()) {
-                problems.add("a member of the embedded ZooKeeper is " + state(member) + ": member=" + member.id()
-                        + ", address=" + member.address() + ", members=" + members.size() + ", majority="
-                        + (members.size() / 2 + 1));
-            }
-        }
-        return problems;
     }
 
     void table(PrintStream out) {

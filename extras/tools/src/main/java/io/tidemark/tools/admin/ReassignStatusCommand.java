@@ -2,6 +2,7 @@ package io.tidemark.tools.admin;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.tools.cli.ClientCommand;
 import java.util.List;
 import picocli.CommandLine.Command;

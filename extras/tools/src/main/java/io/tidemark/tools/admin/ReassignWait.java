@@ -5,6 +5,7 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.client.internal.admin.MoveTargets;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.Machine;

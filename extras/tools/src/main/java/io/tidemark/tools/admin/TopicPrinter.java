@@ -3,12 +3,12 @@ package io.tidemark.tools.admin;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.ClusterHealth;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.image.GrowthScope;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,7 +17,6 @@ import java.util.regex.Pattern;
 /** Prints topics as a table or as JSON. Stateless. */
 final class TopicPrinter {
     private static final String ROW = "%9s  %6s  %6s  %-12s %-12s %-12s %6s%n";
-    private static final int NAMES_MAX = 10;
 
     /** Values that are written to JSON unquoted. */
     private static final Pattern VALUE = Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?|true|false");
@@ -41,7 +40,7 @@ final class TopicPrinter {
                     brokers(partition.assignment()),
                     partition.minIsr());
         }
-        offlineLines(topic.partitions().stream()
+        ClusterHealth.offlineLines(topic.partitions().stream()
                         .map(partition -> new ClusterReport.Place(topic.name(), partition))
                         .toList())
                 .forEach(out::println);
@@ -49,25 +48,6 @@ final class TopicPrinter {
             out.println("warning: the topic has partitions with fewer than " + GrowthScope.REPLICAS
                     + " replicas, and grows as brokers join");
         }
-    }
-
-    /** Returns one line for each reason why some of the partitions are offline. */
-    static List<String> offlineLines(List<ClusterReport.Place> places) {
-        Map<String, List<String>> names = new LinkedHashMap<>();
-        for (ClusterReport.Place place : places) {
-            names.computeIfAbsent(place.partition().offlineReason(), reason -> new ArrayList<>())
-                    .add(place.topic() + "-" + place.partition().partition());
-        }
-        names.remove("");
-        return names.entrySet().stream()
-                .map(entry -> "no leader for " + firstOf(entry.getValue()) + ": " + entry.getKey())
-                .toList();
-    }
-
-    private static String firstOf(List<String> names) {
-        int shown = Math.min(names.size(), NAMES_MAX);
-        return String.join(", ", names.subList(0, shown))
-                + (shown < names.size() ? " and " + (names.size() - shown) + " more" : "");
     }
 
     private static String durability(TopicDescription topic) {

@@ -12,6 +12,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;

@@ -8,6 +8,8 @@ import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.ClusterHealth;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.metadata.Release;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -71,7 +73,7 @@ class ClusterReportTest {
         ClusterPrinter.json(
                 new PrintStream(bytes, true, StandardCharsets.UTF_8),
                 report(),
-                ClusterHealth.of(report(), Map.of(), new EnsembleReport(List.of())),
+                ClusterHealth.of(report(), Map.of(), List.of()),
                 releases(),
                 Map.of());
         String json = bytes.toString(StandardCharsets.UTF_8);
@@ -86,7 +88,7 @@ class ClusterReportTest {
         assertEquals(
                 List.of("release 0.5 or earlier: brokers=2", "release 0.6.0: brokers=1", "release unknown: brokers=3"),
                 printed(releases()::lines).lines().toList());
-        ClusterHealth health = ClusterHealth.of(report(), Map.of(), new EnsembleReport(List.of()));
+        ClusterHealth health = ClusterHealth.of(report(), Map.of(), List.of());
         String json = printed(out -> ClusterPrinter.json(out, report(), health, releases(), Map.of()));
         assertTrue(json.contains("\"releases\":{\"0.5 or earlier\":[2],\"0.6.0\":[1],\"unknown\":[3]}"), json);
     }
@@ -98,12 +100,13 @@ class ClusterReportTest {
                         "unknown",
                         List.of(
                                 "a broker has failed: broker=1",
-                                "cannot read a broker's state: broker=2",
+                                "cannot read a broker's state: broker=2, address=h2:1002",
+                                "a broker is down: broker=3",
                                 "partitions need attention: offline=3",
                                 "partitions need attention: belowMinIsr=1",
                                 "partitions need attention: underReplicated=2"),
-                        new EnsembleReport(List.of())),
-                ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L)), new EnsembleReport(List.of())));
+                        List.of()),
+                ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L)), List.of()));
     }
 
     @Test
@@ -127,7 +130,7 @@ class ClusterReportTest {
                 .toList();
         TopicDescription topic = new TopicDescription("t", new UUID(1, 2), partitions, Map.of());
         ClusterReport report = ClusterReport.of(CLUSTER, List.of(topic));
-        ClusterHealth health = ClusterHealth.of(report, Map.of(), new EnsembleReport(List.of()));
+        ClusterHealth health = ClusterHealth.of(report, Map.of(), List.of());
         String line = "no leader for t-0, t-1, t-2, t-3, t-4, t-5, t-6, t-7, t-8, t-9 and 1 more: why";
         String field = "\"offlineReason\":\"why\"";
 

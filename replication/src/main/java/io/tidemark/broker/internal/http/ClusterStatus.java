@@ -3,11 +3,19 @@ package io.tidemark.broker.internal.http;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.ClusterSample;
+import io.tidemark.client.BrokerDescription;
+import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.ClusterHealth;
+import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Release;
+import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -17,9 +25,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -30,7 +38,6 @@ import java.util.stream.Stream;
 final class ClusterStatus {
     private static final long SAMPLE_AGE_MAX_MS = 15_000;
     private static final long PARTITION_BYTES = 150;
-    private static final int REASONS_MAX = 5;
 
     /** The broker that serves the request. */
     record Self(
@@ -42,17 +49,11 @@ final class ClusterStatus {
             List<EnsembleMember> ensemble) {}
 
     private enum Status {
-        OFFLINE("Offline partitions, which have no leader"),
-        BELOW_MIN_ISR("Partitions below min ISR, which reject writes with acks ALL"),
-        UNDER_REPLICATED("Under-replicated partitions"),
-        REASSIGNING(""),
-        ONLINE("");
-
-        private final String problem;
-
-        Status(String problem) {
-            this.problem = problem;
-        }
+        OFFLINE,
+        BELOW_MIN_ISR,
+        UNDER_REPLICATED,
+        REASSIGNING,
+        ONLINE
     }
 
     private record Partition(String topic, PartitionId id, PartitionState state, int leader) {
@@ -113,62 +114,63 @@ final class ClusterStatus {
         return !self.state.isRunning() || self.counters.getOrDefault("coordination.connected", 0L) == 0;
     }
 
+    /** Only the counters of other brokers come from the sample, so that most problems show before it is read. */
     private List<String> problems() {
-        List<String> problems = new ArrayList<>();
-        if (isStale()) {
-            String cause = self.state.isRunning()
-                    ? "cannot reach the coordination service"
-                    : "is " + self.state.status() + " (" + self.state.reason() + ")";
-            problems.add("Broker " + self.brokerId + " " + cause + ", so its view of the cluster may be stale");
-        }
-        long broken = self.counters.getOrDefault("replicas.broken", 0L);
-        if (broken > 0) {
-            problems.add("Failed logs on broker " + self.brokerId + ": " + broken);
-        }
-        if (LeadershipHistory.liveController(image) == LeadershipHistory.NONE) {
-            problems.add("There is no controller");
-        }
-        brokers.stream()
-                .filter(id -> !image.brokers().containsKey(id))
-                .forEach(id -> problems.add("Broker " + id + " is down"));
-        self.ensemble.stream()
-                .filter(member -> member.state().isMissing())
-                .forEach(member -> problems.add("Member " + member.id() + " of the embedded ZooKeeper is "
-                        + (member.state() == EnsembleMember.State.DOWN ? "down" : "not in a quorum")));
-        for (Status status : Status.values()) {
-            long count = partitions.stream()
-                    .filter(partition -> partition.status() == status)
-                    .count();
-            if (count > 0 && !status.problem.isEmpty()) {
-                problems.add(status.problem + ": " + count);
-            }
-        }
-        problems.addAll(offlineReasons());
-        return problems;
+        Map<Integer, Map<String, Long>> counters = new HashMap<>();
+        List<BrokerDescription> live = new ArrayList<>();
+        new TreeMap<>(image.brokers()).forEach((id, broker) -> {
+            live.add(new BrokerDescription(
+                    id,
+                    broker.incarnation(),
+                    broker.host(),
+                    broker.port(),
+                    broker.rack(),
+                    !broker.isRunning(),
+                    broker.lanes()));
+            sample.counters().getOrDefault(id, Optional.of(Map.of())).ifPresent(values -> counters.put(id, values));
+        });
+        counters.put(self.brokerId, self.counters);
+        var cluster =
+                new ClusterDescription(image.clusterId(), image.controllerBroker(), image.controllerEpoch(), live);
+        Map<String, List<PartitionDescription>> byTopic = partitions.stream()
+                .collect(Collectors.groupingBy(
+                        Partition::topic, Collectors.mapping(this::describe, Collectors.toList())));
+        List<TopicDescription> described = topics.stream()
+                .map(topic -> new TopicDescription(
+                        topic.name(), topic.topicId(), byTopic.getOrDefault(topic.name(), List.of())))
+                .toList();
+        return ClusterHealth.of(ClusterReport.of(cluster, described), counters, self.ensemble)
+                .problems();
     }
 
-    /** Names the first partition with each reason. Every partition's row has its own. */
-    private List<String> offlineReasons() {
-        Map<String, List<Partition>> byReason = partitions.stream()
-                .filter(partition -> partition.status() == Status.OFFLINE)
-                .collect(Collectors.groupingBy(
-                        partition -> image.offlineReason(partition.id), LinkedHashMap::new, Collectors.toList()));
-        return byReason.entrySet().stream()
-                .limit(REASONS_MAX)
-                .map(entry -> {
-                    Partition first = entry.getValue().get(0);
-                    int others = entry.getValue().size() - 1;
-                    return "No leader for " + first.topic + "-" + first.id.partition()
-                            + (others == 0 ? "" : " and " + others + " more") + ": " + entry.getKey();
-                })
-                .toList();
+    private PartitionDescription describe(Partition partition) {
+        PartitionState state = partition.state;
+        return new PartitionDescription(
+                partition.id.partition(),
+                state.leader().broker(),
+                state.leader().incarnation(),
+                state.leaderEpoch(),
+                state.partitionEpoch(),
+                state.isr().stream().map(Replica::broker).toList(),
+                state.elr().stream().map(Replica::broker).toList(),
+                state.assignment(),
+                state.minIsr(),
+                state.durability() == Durability.FSYNCED ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED,
+                state.adding(),
+                state.removing(),
+                partition.status() == Status.OFFLINE ? image.offlineReason(partition.id) : "");
     }
 
     private List<String> gaps() {
-        if (sample.timeMs() == 0) {
-            return List.of("Offsets and groups have not been read yet");
-        }
         List<String> gaps = new ArrayList<>();
+        if (!self.state.isRunning()) {
+            gaps.add("Broker " + self.brokerId + " is " + self.state.status() + " (" + self.state.reason()
+                    + "), so its view of the cluster may be stale");
+        }
+        if (sample.timeMs() == 0) {
+            gaps.add("Offsets, groups and the state of other brokers have not been read yet");
+            return gaps;
+        }
         if (nowMs - sample.timeMs() > SAMPLE_AGE_MAX_MS) {
             gaps.add("Offsets and groups are " + (nowMs - sample.timeMs()) / 1000 + " s old");
         }

@@ -24,14 +24,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Asks one broker for its counters, its release and its view of the embedded ensemble. */
-final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
+public final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
     /** The content of a reply. */
-    record Reply(Map<String, Long> counters, Optional<String> release, List<EnsembleMember> ensemble) {}
+    public record Reply(Map<String, Long> counters, Optional<String> release, List<EnsembleMember> ensemble) {}
 
     private final int broker;
     private final Metadata metadata;
 
-    DescribeBrokerCall(int broker, Metadata metadata, long deadlineNs) {
+    public DescribeBrokerCall(int broker, Metadata metadata, long deadlineNs) {
         super("describing broker " + broker, deadlineNs);
         this.broker = broker;
         this.metadata = metadata;

@@ -5,6 +5,7 @@ const TIMEOUT_MS = 8000;
 const RATE_WINDOW_MS = 10000;
 const RATE_WINDOW_MAX_MS = 60000;
 const STUCK_NOTICES_MAX = 5;
+const PROBLEMS_MAX = 20;
 const UNKNOWN = '–';
 
 // Most urgent first.
@@ -420,9 +421,11 @@ function renderNotices() {
   document.title = element('span', `${openTopic === null ? '' : `${openTopic} · `}Tidemark: ${text}`).textContent;
   document.body.classList.toggle('stale', text === 'stale');
   const age = cluster ? ` This data is stale: it is from ${time(cluster.timeMs)}.` : '';
+  const problems = cluster?.problems ?? [];
   setChildren(byId('notices'), [
     ...(failure ? [element('li', `Cannot refresh (${failure}).${age}`, 'bad')] : []),
-    ...(cluster?.problems ?? []).map(problem => element('li', problem, 'bad')),
+    ...problems.slice(0, PROBLEMS_MAX).map(problem => element('li', problem, 'bad')),
+    ...(problems.length > PROBLEMS_MAX ? [element('li', `More problems: ${problems.length - PROBLEMS_MAX}`, 'bad')] : []),
     ...stuckNotices().map(notice => element('li', notice, 'bad')),
     ...(cluster?.incomplete ?? []).map(gap => element('li', `Partial data. ${gap}`, 'warn')),
   ]);

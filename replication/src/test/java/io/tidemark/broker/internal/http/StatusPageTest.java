@@ -103,8 +103,15 @@ class StatusPageTest {
         var starting = new ClusterSample.Group(
                 "starting", "Stable", 1, 1, List.of(new ClusterSample.Offset("orders", Images.id(778), -1, 9, 60_000)));
         var lags = Map.of(Images.id(1500), 400L, Images.id(1000), 100L);
-        var sample =
-                new ClusterSample(nowMs, Map.of(Images.id(0), 100L), ends, lags, List.of(group, starting), true, 0);
+        var sample = new ClusterSample(
+                nowMs,
+                Map.of(Images.id(0), 100L),
+                ends,
+                lags,
+                List.of(group, starting),
+                true,
+                0,
+                Map.of(2, Optional.empty()));
         var running = new BrokerState(BrokerState.Status.RUNNING, "", Optional.empty());
         var topics = new TopicStatus(SETTINGS, Map.of(Images.id(0), 1L << 30, Images.id(1), 1L << 29), traffic);
         var self = new ClusterStatus.Self(
@@ -148,8 +155,9 @@ class StatusPageTest {
 
     private void checkProblemsComeFirst() throws Exception {
         String notices = browser.evaluate(text("#notices"));
-        assertTrue(notices.contains("Broker 3 is down") && notices.contains("Partial data"), notices);
-        assertTrue(notices.contains("No leader for orders-1999: [waiting]"), notices);
+        assertTrue(notices.contains("a broker is down: broker=3") && notices.contains("Partial data"), notices);
+        assertTrue(notices.contains("cannot read a broker's state: broker=2, address=host:2"), notices);
+        assertTrue(notices.contains("no leader for orders-1999: [waiting]"), notices);
         assertTrue(notices.contains("starting is stuck in orders-778 before its first commit, for at least 1 min"));
         assertEquals("starting|Stable, stuck|orders|1|1|9", browser.evaluate(row("groups", 0)));
         assertEquals("25", browser.evaluate(select("#partitions tbody") + ".rows.length"));

@@ -1,4 +1,4 @@
-package io.tidemark.tools.admin;
+package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.Admin;
 import io.tidemark.client.ClusterDescription;
@@ -20,7 +20,7 @@ import java.util.TreeSet;
  * @param shares leadership counts by live broker id
  * @param troubled the partitions with each concern; a partition may have several
  */
-record ClusterReport(
+public record ClusterReport(
         ClusterDescription cluster,
         int topics,
         int partitions,
@@ -28,7 +28,7 @@ record ClusterReport(
         Map<Integer, Share> shares,
         Map<Concern, List<Place>> troubled) {
     /** Why a partition needs attention. */
-    enum Concern {
+    public enum Concern {
         /** The partition has no live leader. */
         OFFLINE("offline"),
         /** Writes with acks ALL are rejected. */
@@ -44,7 +44,7 @@ record ClusterReport(
             this.text = text;
         }
 
-        String text() {
+        public String text() {
             return text;
         }
     }
@@ -55,7 +55,7 @@ record ClusterReport(
      * @param preferred partitions for which it is the preferred leader
      * @param away preferred partitions that it does not lead
      */
-    record Share(int leads, int preferred, int away) {
+    public record Share(int leads, int preferred, int away) {
         private static final int PERCENT = 100;
 
         private Share plus(Share other) {
@@ -63,22 +63,22 @@ record ClusterReport(
         }
 
         /** Returns the ratio that brokers compare with {@code leader.imbalance.percent}, rounded up. */
-        int imbalancePercent() {
+        public int imbalancePercent() {
             return preferred == 0 ? 0 : (away * PERCENT + preferred - 1) / preferred;
         }
     }
 
     /** A partition and the name of its topic. */
-    record Place(String topic, PartitionDescription partition) {}
+    public record Place(String topic, PartitionDescription partition) {}
 
     /** Includes the internal topics, whose replicas need the same attention. */
-    static List<TopicDescription> allTopics(Admin admin) {
+    public static List<TopicDescription> allTopics(Admin admin) {
         List<TopicDescription> topics = new ArrayList<>(admin.describeTopics());
         topics.addAll(admin.describeInternalTopics());
         return topics;
     }
 
-    static ClusterReport of(ClusterDescription cluster, List<TopicDescription> topics) {
+    public static ClusterReport of(ClusterDescription cluster, List<TopicDescription> topics) {
         Map<Concern, List<Place>> troubled = new EnumMap<>(Concern.class);
         for (Concern concern : Concern.values()) {
             troubled.put(concern, new ArrayList<>());
@@ -114,7 +114,7 @@ record ClusterReport(
     }
 
     /** Returns zero counts for a broker that is not live. */
-    Share share(int broker) {
+    public Share share(int broker) {
         return shares.getOrDefault(broker, new Share(0, 0, 0));
     }
 

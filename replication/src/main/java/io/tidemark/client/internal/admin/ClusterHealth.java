@@ -1,0 +1,102 @@
+package io.tidemark.client.internal.admin;
+
+import io.tidemark.client.BrokerDescription;
+import io.tidemark.coordination.EnsembleMember;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The verdict of {@code cluster describe} and of the status page.
+ *
+ * @param coordination {@code available} if every broker that reports it has a connected session, {@code unavailable} if
+ *     none has, {@code degraded} if some have, or {@code unknown} if none reports it
+ * @param problems empty if the cluster is healthy
+ */
+public record ClusterHealth(String coordination, List<String> problems, List<EnsembleMember> ensemble) {
+    private static final int NAMES_MAX = 10;
+
+    /** {@code counters} has an entry for each broker that replied. */
+    public static ClusterHealth of(
+            ClusterReport report, Map<Integer, Map<String, Long>> counters, List<EnsembleMember> ensemble) {
+        List<String> problems = new ArrayList<>();
+        for (EnsembleMember member : ensemble) {
+            if (member.state().isMissing()) {
+                problems.add("a member of the embedded ZooKeeper is "
+                        + member.state().name().toLowerCase(Locale.ROOT) + ": member=" + member.id() + ", address="
+                        + member.address() + ", members=" + ensemble.size() + ", majority="
+                        + (ensemble.size() / 2 + 1));
+            }
+        }
+        List<Integer> connected = new ArrayList<>();
+        List<Integer> disconnected = new ArrayList<>();
+        for (BrokerDescription broker : report.cluster().brokers()) {
+            Map<String, Long> values = counters.get(broker.id());
+            if (values == null) {
+                problems.add("cannot read a broker's state: broker=" + broker.id() + ", address=" + broker.host() + ":"
+                        + broker.port());
+            } else if (values.getOrDefault("broker.failed", 0L) > 0) {
+                problems.add("a broker has failed: broker=" + broker.id());
+            } else {
+                Long session = values.get("coordination.connected");
+                if (session != null) {
+                    (session > 0 ? connected : disconnected).add(broker.id());
+                }
+                long broken = values.getOrDefault("replicas.broken", 0L);
+                if (broken > 0) {
+                    problems.add("logs have failed: broker=" + broker.id() + ", replicas=" + broken);
+                }
+                if (values.getOrDefault("certificate.expiry.seconds", 0L) < 0) {
+                    problems.add("a certificate has expired or is not valid yet: broker=" + broker.id());
+                }
+            }
+        }
+        report.brokers().stream()
+                .filter(id -> !report.shares().containsKey(id))
+                .forEach(id -> problems.add("a broker is down: broker=" + id));
+        if (!report.shares().containsKey(report.cluster().controller())) {
+            problems.add("there is no controller");
+        }
+        report.troubled().forEach((concern, places) -> {
+            if (concern != ClusterReport.Concern.REASSIGNING && !places.isEmpty()) {
+                problems.add("partitions need attention: " + concern.text() + "=" + places.size());
+            }
+        });
+        problems.addAll(offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of())));
+        if (disconnected.isEmpty()) {
+            return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);
+        }
+        problems.add(
+                0,
+                "no connection to the coordination service: brokers="
+                        + disconnected.stream().map(String::valueOf).collect(Collectors.joining(","))
+                        + "; the state shown may be stale");
+        return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems), ensemble);
+    }
+
+    public boolean isHealthy() {
+        return problems.isEmpty();
+    }
+
+    /** Returns one line for each reason why some of the partitions are offline. */
+    public static List<String> offlineLines(List<ClusterReport.Place> places) {
+        Map<String, List<String>> names = new LinkedHashMap<>();
+        for (ClusterReport.Place place : places) {
+            names.computeIfAbsent(place.partition().offlineReason(), reason -> new ArrayList<>())
+                    .add(place.topic() + "-" + place.partition().partition());
+        }
+        names.remove("");
+        return names.entrySet().stream()
+                .map(entry -> "no leader for " + firstOf(entry.getValue()) + ": " + entry.getKey())
+                .toList();
+    }
+
+    private static String firstOf(List<String> names) {
+        int shown = Math.min(names.size(), NAMES_MAX);
+        return String.join(", ", names.subList(0, shown))
+                + (shown < names.size() ? " and " + (names.size() - shown) + " more" : "");
+    }
+}
