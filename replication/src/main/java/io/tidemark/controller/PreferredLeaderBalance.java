@@ -86,7 +86,11 @@ final class PreferredLeaderBalance {
     private static Optional<PartitionState> move(
             PartitionId id, Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> liveBrokers) {
         PartitionState state = states.get(id);
-        return state == null ? Optional.empty() : LeaderSelector.preferred(state, liveBrokers);
+        // A process that has stepped down for its size limit would do so again.
+        return state == null
+                ? Optional.empty()
+                : LeaderSelector.preferred(state, liveBrokers)
+                        .filter(next -> !next.leader().equals(state.yieldedBy()));
     }
 
     private boolean isStable(@Nullable BrokerRegistration registration) {

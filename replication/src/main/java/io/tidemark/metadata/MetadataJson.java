@@ -233,6 +233,10 @@ public final class MetadataJson {
                 json.writeNumberField("lossEpoch", state.loss().leaderEpoch());
                 json.writeNumberField("lossFrom", state.loss().fromOffset());
             }
+            if (!state.yieldedBy().isNone()) {
+                json.writeFieldName("yieldedBy");
+                writeReplica(json, state.yieldedBy());
+            }
             if (!offlineReason.isEmpty()) {
                 json.writeStringField("offlineReason", offlineReason);
             }
@@ -265,7 +269,8 @@ public final class MetadataJson {
                 fields.has("target") ? fields.brokers("target") : PartitionState.targetOf(assignment, adding, removing),
                 fields.has("lossEpoch")
                         ? new RecordLoss(fields.intField("lossEpoch"), fields.longField("lossFrom"))
-                        : RecordLoss.NONE));
+                        : RecordLoss.NONE,
+                fields.has("yieldedBy") ? fields.replica("yieldedBy") : Replica.NONE));
     }
 
     public static byte[] encodeController(Replica controller) {

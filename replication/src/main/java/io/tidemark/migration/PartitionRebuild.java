@@ -186,6 +186,7 @@ final class PartitionRebuild {
                 topic.durability().requiresFsync() ? Durability.FSYNCING : topic.durability(),
                 controllerEpoch,
                 continued().map(PartitionState::target).orElse(List.of()),
-                summary.isLossDeclared() ? new RecordLoss(leaderEpoch, lossFrom) : earlierLoss);
+                summary.isLossDeclared() ? new RecordLoss(leaderEpoch, lossFrom) : earlierLoss,
+                Replica.NONE);
     }
 }

@@ -38,9 +38,13 @@ final class IsrTracker {
     private ReplicaProgress[] others = {};
     private boolean registrationsKnown;
     private List<Replica> registrations = List.of();
+    private @Nullable Successor successor;
     private boolean isDiskFull;
     private boolean pausing;
     private long pauseUntilNs;
+
+    /** A member that is to lead as soon as it has the records below the offset. */
+    private record Successor(int broker, long endOffset) {}
 
     IsrTracker(PartitionState state, Replica self, LagLimit lag, long epochStartOffset, long nowNs) {
         this.self = self;
@@ -126,6 +130,10 @@ final class IsrTracker {
     @Nullable
     PartitionState propose(long joinOffset, long logEndOffset, long ownOffset, long nowNs) {
         boolean mustFenceHandover = handover.expire(stored, nowNs);
+        if (!handover.isActive()) {
+            // The leader accepts acks LEADER again, so the offset no longer covers all acknowledged records.
+            successor = null;
+        }
         if (proposed != null || (pausing && nowNs - pauseUntilNs < 0)) {
             return null;
         }
@@ -145,6 +153,9 @@ final class IsrTracker {
         }
         if (next == null && isDiskFull) {
             next = handedOver(logEndOffset);
+        }
+        if (next == null && successor != null) {
+            next = yielded(successor);
         }
         if (next == null && mustFenceHandover) {
             next = stored.withIsr(stored.isr(), stored.elr());
@@ -166,6 +177,18 @@ final class IsrTracker {
     boolean isHandingOver() {
         PartitionState inFlight = proposed;
         return handover.isActive() || (inFlight != null && inFlight.leader().broker() != self.broker());
+    }
+
+    void yieldTo(int broker, long endOffset, long nowNs) {
+        pauseForHandover(nowNs);
+        successor = new Successor(broker, endOffset);
+    }
+
+    private @Nullable PartitionState yielded(Successor wanted) {
+        ReplicaProgress other = progress(wanted.broker());
+        return other != null && stored.hasMinIsr() && other.canTakeOver(wanted.endOffset())
+                ? stored.withYieldTo(new Replica(other.broker(), other.incarnation()))
+                : null;
     }
 
     void onDiskFull(boolean isFull) {

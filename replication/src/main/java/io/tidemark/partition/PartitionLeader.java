@@ -230,13 +230,23 @@ public final class PartitionLeader {
     /** Starts or extends the {@link HandoverPause}, and returns the members that have all acknowledged records. */
     public Successors prepareHandover(long nowNs) {
         tracker().pauseForHandover(nowNs);
-        // An earlier leader may have acknowledged the records before this epoch.
-        long endOffset = Math.max(acceptedEnd, highWatermark.epochStartOffset());
+        long endOffset = acknowledgedEnd();
         return new Successors(
                 state().partitionEpoch(),
                 Successors.all(state()).brokers().stream()
                         .filter(broker -> confirmedBy(broker) >= endOffset)
                         .toList());
+    }
+
+    /** Starts or extends the {@link HandoverPause}, and names this member as the leader once it has caught up (R36). */
+    public void yieldTo(int broker, long nowNs) {
+        tracker().yieldTo(broker, acknowledgedEnd(), nowNs);
+        decide(tracker(), nowNs);
+    }
+
+    /** An earlier leader may have acknowledged the records before this epoch. */
+    private long acknowledgedEnd() {
+        return Math.max(acceptedEnd, highWatermark.epochStartOffset());
     }
 
     /** Returns whether acks LEADER must be rejected, because a successor may be elected at any time. */

@@ -30,6 +30,8 @@ import java.util.function.UnaryOperator;
  * @param controllerEpoch the epoch of the last controller that wrote the state
  * @param target the assignment after the reassignment in progress; empty if there is none
  * @param loss the most recent possible loss of committed records
+ * @param yieldedBy the last leader that has stepped down because it lacks evicted records (R36), or {@link
+ *     Replica#NONE}
  */
 public record PartitionState(
         List<Integer> assignment,
@@ -44,7 +46,8 @@ public record PartitionState(
         Durability durability,
         long controllerEpoch,
         List<Integer> target,
-        RecordLoss loss) {
+        RecordLoss loss,
+        Replica yieldedBy) {
     public PartitionState {
         assignment = List.copyOf(assignment);
         adding = List.copyOf(adding);
@@ -96,7 +99,8 @@ public record PartitionState(
                 durability,
                 controllerEpoch,
                 List.of(),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
     }
 
     public int effectiveMinIsr() {
@@ -149,6 +153,15 @@ public record PartitionState(
         next.leaderEpoch++;
         next.isr = newIsr;
         next.elr = newElr;
+        return next.build();
+    }
+
+    /** Replaces the leader, which stays in the ISR, with a member that keeps older records. */
+    public PartitionState withYieldTo(Replica successor) {
+        Draft next = new Draft(this);
+        next.leader = successor;
+        next.leaderEpoch++;
+        next.yieldedBy = leader;
         return next.build();
     }
 
@@ -357,6 +370,7 @@ public record PartitionState(
         private int minIsr;
         private long controllerEpoch;
         private RecordLoss loss;
+        private Replica yieldedBy;
 
         private Draft(PartitionState from) {
             durability = from.durability;
@@ -372,6 +386,7 @@ public record PartitionState(
             minIsr = from.minIsr;
             controllerEpoch = from.controllerEpoch;
             loss = from.loss;
+            yieldedBy = from.yieldedBy;
         }
 
         private PartitionState build() {
@@ -388,7 +403,8 @@ public record PartitionState(
                     durability,
                     controllerEpoch,
                     target,
-                    loss);
+                    loss,
+                    yieldedBy);
         }
     }
 }

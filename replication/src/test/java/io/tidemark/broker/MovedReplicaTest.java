@@ -220,7 +220,8 @@ class MovedReplicaTest {
                 now.durability(),
                 now.controllerEpoch(),
                 List.of(),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
         Txn txn = Txn.builder()
                 .update(entry.key(), MetadataJson.encode(old), entry.version())
                 .build();

@@ -103,6 +103,7 @@ final class Fixtures {
                 durability,
                 1,
                 List.of(),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
     }
 }

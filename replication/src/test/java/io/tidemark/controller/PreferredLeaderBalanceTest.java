@@ -73,6 +73,13 @@ class PreferredLeaderBalanceTest {
     }
 
     @Test
+    void shouldNotMoveLeadershipBackToAProcessThatHasYielded() {
+        PartitionState yielded = state(A, List.of(A, B, C), List.of()).withYieldTo(B);
+
+        assertEquals(Map.of(), secondLook(led(2, 10, yielded), ALL));
+    }
+
+    @Test
     void shouldLeaveAnImbalanceThatIsAllowed() {
         assertEquals(Map.of(), secondLook(led(1, 10, AWAY), ALL));
     }

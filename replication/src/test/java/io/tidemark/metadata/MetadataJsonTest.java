@@ -44,7 +44,8 @@ class MetadataJsonTest {
             Durability.REPLICATED,
             7,
             List.of(),
-            RecordLoss.NONE);
+            RecordLoss.NONE,
+            Replica.NONE);
     private static final String STATE_JSON = "{\"assignment\":[1,2,3],\"adding\":[],\"removing\":[],\"target\":[],"
             + "\"leader\":{\"broker\":1,\"incarnation\":10},\"leaderEpoch\":4,\"partitionEpoch\":9,"
             + "\"isr\":[{\"broker\":1,\"incarnation\":10}],\"elr\":[{\"broker\":2,\"incarnation\":20}],"
@@ -193,7 +194,8 @@ class MetadataJsonTest {
                 Durability.FSYNCED,
                 incarnation,
                 PartitionState.targetOf(assignment, List.of(100), List.of(0)),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
 
         assertEquals(state, MetadataJson.decodePartition(KEY, MetadataJson.encode(state)));
     }

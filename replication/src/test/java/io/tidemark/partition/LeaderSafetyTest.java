@@ -85,7 +85,8 @@ class LeaderSafetyTest {
                 Durability.REPLICATED,
                 1,
                 List.of(),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
         PartitionLeader leader = new PartitionLeader(
                 new PartitionId(new UUID(0, 1), 0),
                 self,
@@ -150,7 +151,8 @@ class LeaderSafetyTest {
                     Durability.REPLICATED,
                     1,
                     List.of(),
-                    RecordLoss.NONE);
+                    RecordLoss.NONE,
+                    Replica.NONE);
             logEnd = random.nextInt(20);
             initialHighWatermark = logEnd == 0 ? 0 : random.nextInt((int) logEnd);
             highWatermark = initialHighWatermark;

@@ -196,7 +196,8 @@ final class ModelWorld {
                 durability,
                 1,
                 List.of(),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
         for (int i = 0; i < records; i++) {
             MemoryLog.Entry entry = new MemoryLog.Entry(1, ++lastId);
             for (int id = 0; id < Math.max(isr, minIsr); id++) {

@@ -30,7 +30,8 @@ class PartitionFollowerTest {
                 Durability.REPLICATED,
                 1,
                 List.of(),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
     }
 
     // RP-02: leader {1:0, 2:10, 5:12}, follower {1:0, 3:8, 4:11}.

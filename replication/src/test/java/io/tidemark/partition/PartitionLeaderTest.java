@@ -47,7 +47,8 @@ class PartitionLeaderTest {
                 durability,
                 1,
                 List.of(),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
     }
 
     @BeforeEach

@@ -87,7 +87,8 @@ class PartitionStateTest {
                 Durability.REPLICATED,
                 1,
                 PartitionState.targetOf(List.of(1, 2), List.of(3), List.of(2)),
-                RecordLoss.NONE);
+                RecordLoss.NONE,
+                Replica.NONE);
 
         assertTrue(growing.isReplica(3));
         assertEquals(2, growing.effectiveMinIsr());
