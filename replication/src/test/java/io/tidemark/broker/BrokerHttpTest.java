@@ -31,11 +31,13 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -175,6 +177,33 @@ class BrokerHttpTest {
             cluster.start(2, config -> config.advertisedPort(silent.getLocalPort()));
 
             awaitBody(http, "/api/cluster", "state: broker=2, address=127.0.0.1:" + silent.getLocalPort());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldBeDegradedFromTheExpiryOfItsCertificateUntilTheRenewal() {
+        DevelopmentCa ca = DevelopmentCa.create(root.resolve("ca"));
+        var security = ca.config("broker").reloadInterval(Duration.ofMillis(10)).build();
+        try (Broker broker = Broker.start(config(ANY_PORT).security(security).build())) {
+            RawHttp http = http(broker);
+            // The broker loads only a valid certificate, so there is a fresh one in the file until it has done so.
+            AtomicLong issuedSecond = new AtomicLong();
+            Cluster.await("a certificate that expires soon", () -> {
+                long second = Instant.now().getEpochSecond();
+                if (issuedSecond.getAndSet(second) != second) {
+                    ca.issue("broker", List.of("127.0.0.1"), Duration.ofSeconds(2));
+                }
+                return broker.counters().get("certificate.expiry.seconds") <= 2;
+            });
+
+            awaitBody(http, "/health", "DEGRADED", "subject=CN=broker");
+            awaitBody(http, "/metrics", "\ntidemark_certificate_expiry_seconds -");
+            awaitBody(http, "/api/cluster", "a certificate has expired");
+            Cluster.await("the warning", () -> isLogged("new TLS connections fail"));
+
+            ca.issue("broker");
+            Cluster.await("a ready broker", () -> broker.health().isReady());
         }
     }
 

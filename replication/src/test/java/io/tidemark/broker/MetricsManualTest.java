@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.security.internal.DevelopmentCa;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +37,11 @@ class MetricsManualTest {
     }
 
     @Test
-    void shouldReportEveryCounterAndEveryMetricWithoutLabels(@TempDir Path root) {
-        Broker broker = Broker.start(SingleBroker.config(root).build());
+    void shouldReportEveryCounterAndEveryMetricWithoutLabels(@TempDir Path root, @TempDir Path keys) {
+        var security =
+                DevelopmentCa.create(keys).config("broker").allowPlaintext(true).build();
+        Broker broker =
+                Broker.start(SingleBroker.config(root).security(security).build());
         try (broker) {
             assertEquals(0, SingleBroker.createAndSend(broker.address()));
             assertEquals(

@@ -36,8 +36,8 @@ import io.tidemark.pipeline.context.LaneCounters;
 import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.pipeline.context.LeaseRule;
 import io.tidemark.pipeline.ring.LaneProxy;
-import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.BrokerSecurity;
+import io.tidemark.security.internal.OwnCertificates;
 import io.tidemark.service.GroupService;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;
@@ -57,6 +57,7 @@ public final class BrokerAgents {
     private final List<LaneCounters> laneCounters = new ArrayList<>();
     private final int portOverride;
     private final LogStore store;
+    private final BrokerSecurity security;
     private final MemoryBudgets memory = new MemoryBudgets();
 
     private final StoreSwitch stores;
@@ -92,6 +93,7 @@ public final class BrokerAgents {
             Dependencies dependencies,
             ConductorObserver monitor) {
         this.store = store;
+        security = dependencies.security();
         stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
         this.coordination = new CountedCoordination(config.brokerId(), stores);
         ensemble = new EnsembleView(this.coordination, this.coordination::isConnected);
@@ -119,7 +121,7 @@ public final class BrokerAgents {
                 dependencies.epochClock(),
                 dependencies.random(),
                 controllerSettings(config.controller(), topicDefaults(config)),
-                () -> count(dependencies.security().access(), config.dataBytesMax()),
+                () -> count(dependencies.epochClock(), config.dataBytesMax()),
                 ensemble::members,
                 monitor,
                 throttle));
@@ -312,6 +314,11 @@ public final class BrokerAgents {
         return coordination.watchProblem();
     }
 
+    /** Thread-safe. */
+    OwnCertificates certificates() {
+        return security.tls().certificates();
+    }
+
     /** Describes a replica that a violated invariant has stopped, if there is one. Thread-safe. */
     Optional<String> replicaProblem() {
         return laneCounters.stream()
@@ -356,12 +363,13 @@ public final class BrokerAgents {
         return portOverride == 0 ? boundPort : portOverride;
     }
 
-    private Map<String, Long> count(AccessControl access, long dataBytesMax) {
+    private Map<String, Long> count(EpochClock clock, long dataBytesMax) {
         Map<String, Long> counters = new TreeMap<>(LaneCounters.sum(laneCounters));
         coordination.addTo(counters);
         counters.put("disk.low", store.isLowOnSpace() ? 1L : 0L);
         counters.put("data.bytes.max", dataBytesMax == LogConfig.UNLIMITED ? -1 : dataBytesMax);
-        counters.put("requests.denied", access.denials());
+        counters.put("requests.denied", security.access().denials());
+        certificates().secondsLeft(clock.time()).ifPresent(left -> counters.put("certificate.expiry.seconds", left));
         counters.put("log.bytes.scrubbed", store.scrubbedBytes());
         counters.merge("log.corruptions", maintenance.corruptOpens(), Long::sum);
         return counters;

@@ -36,7 +36,8 @@ public final class Probes {
         if (isStopping) {
             return new Result(false, "STOPPING", "the broker is shutting down");
         }
-        Optional<String> problem = running.watchProblem().or(running::replicaProblem);
+        Optional<String> problem =
+                running.watchProblem().or(running::replicaProblem).or(running.certificates()::problem);
         return problem.isPresent()
                 ? new Result(false, "DEGRADED", problem.get())
                 : new Result(true, current.status().name(), current.reason());

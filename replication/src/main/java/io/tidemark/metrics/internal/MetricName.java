@@ -36,6 +36,7 @@ public enum MetricName {
     COPY_OFFSETS(COUNTER, "Offsets by which replicas that are being added here have advanced, sampled every second"),
     THROTTLE_WAIT_MS(GAUGE, "Time until the replication throttle allows more records, sampled every second"),
     LOG_CORRUPTIONS(COUNTER, "Times that a log was found corrupt, at most once each time it is opened"),
+    CERTIFICATE_EXPIRY_SECONDS(GAUGE, "Time until the broker's TLS certificate expires; negative while it is invalid"),
     COORDINATION_CONNECTED(GAUGE, "1 while the broker has a connected coordination session"),
     COORDINATION_READS(COUNTER, "Reads from the coordination service"),
     COORDINATION_WRITES(COUNTER, "Transactions sent to the coordination service"),
