@@ -27,6 +27,7 @@ import io.tidemark.log.store.LogRemoval;
 import io.tidemark.log.store.LogUse;
 import io.tidemark.log.store.OpenLogs;
 import io.tidemark.log.store.OpenWriters;
+import io.tidemark.log.store.ParallelTasks;
 import io.tidemark.log.store.StoreBudgets;
 import io.tidemark.log.store.StoreCleaner;
 import io.tidemark.log.store.StoreCycles;
@@ -53,6 +54,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
@@ -794,7 +796,18 @@ public final class LogStore implements AutoCloseable {
      */
     @Override
     public void close() {
-        release(this::closeAll);
+        release(() -> closeAll(null));
+    }
+
+    /**
+     * Like {@link #close}, but closes the logs of partitions in parallel, so that their fsyncs overlap.
+     *
+     * @param executor must run every task that it accepts
+     * @throws StorageException as {@link #close} does
+     */
+    public void closeOn(Executor executor) {
+        Objects.requireNonNull(executor, "executor");
+        release(() -> closeAll(executor));
     }
 
     /** The first thread to get the monitor does the work, so a listener never waits for a close that waits for it. */
@@ -830,17 +843,23 @@ public final class LogStore implements AutoCloseable {
         }
     }
 
-    private void closeAll() {
+    private void closeAll(@Nullable Executor executor) {
         cleaner.stop(true);
         LogArchive.finish(logs.all().stream().map(OpenLog::archive).toList());
-        StorageException problem = null;
-        for (final OpenLog log : logs.all()) {
+        final AtomicReference<@Nullable StorageException> logProblem = new AtomicReference<>();
+        final Consumer<OpenLog> close = log -> {
             try {
                 handleOf(log).closeLog();
             } catch (final StorageException e) {
-                problem = e;
+                logProblem.set(e);
             }
+        };
+        if (executor != null) {
+            // The close of a shared log may need the maintenance lock, which this thread holds.
+            ParallelTasks.run(logs.all().stream().filter(log -> !log.isShared()).toList(), executor, close);
         }
+        logs.all().forEach(close);
+        StorageException problem = logProblem.get();
         try {
             // The logs have reported a lost data directory, and nothing may be written to it.
             if (!lock.hasEnded()) {

@@ -91,6 +91,39 @@ class EpochFileTest {
         }
     }
 
+    @Test
+    void shouldStoreTheEpochsOfAReplicaOnlyAfterARoll() throws IOException {
+        final Path data = disk.resolve("data");
+        final FaultyFileSystem fileSystem = new FaultyFileSystem(1);
+        final Path file = data.resolve(CrashScript.PARTITION.toString()).resolve(FILE);
+        final String beforeRoll = "0\n1\n1 0\n";
+        try (LogStore store = CrashScript.open(data, fileSystem)) {
+            final Log log = store.openReplica(CrashScript.PARTITION, CrashScript.TOPIC, SMALL, () -> 0);
+            for (int i = 0; i < 6; i++) {
+                TestBatches.append(log, 1, "x".repeat(800));
+            }
+            store.maintain();
+            assertEquals(beforeRoll, Files.readString(file));
+            TestBatches.append(log, 2, "second");
+            log.flush();
+            store.maintain();
+            assertEquals(beforeRoll, Files.readString(file));
+            fileSystem.writeDurableImage(data, disk.resolve("lost"));
+            for (int i = 0; i < 6; i++) {
+                TestBatches.append(log, 2, "x".repeat(800));
+            }
+            store.maintain();
+            assertEquals("0\n2\n1 0\n2 6\n", Files.readString(file));
+        }
+        final FaultyFileSystem rebooted = new FaultyFileSystem(2);
+        rebooted.reboot("boot-2");
+        try (LogStore store = CrashScript.open(disk.resolve("lost"), rebooted)) {
+            final Log log = store.openReplica(CrashScript.PARTITION, CrashScript.TOPIC, SMALL, () -> 0);
+            assertEquals(new EpochEnd(1, 6), log.endOffsetForEpoch(1));
+            assertEquals(new EpochEnd(2, 7), log.endOffsetForEpoch(2));
+        }
+    }
+
     // ST-20: appends and reads continue while the checkpoint's fsync stalls.
     @Test
     void shouldAppendWhileTheFsyncOfTheFileHangs() throws InterruptedException {

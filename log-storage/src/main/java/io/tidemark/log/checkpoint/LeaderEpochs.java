@@ -66,6 +66,16 @@ public final class LeaderEpochs {
         return new LeaderEpochs(moreEpochs, moreStarts);
     }
 
+    /** Returns whether another history begins with all the epochs of this one that start below an offset. */
+    public boolean isKnownBelow(long offset, LeaderEpochs other) {
+        for (int i = 0; i < epochs.length && starts[i] < offset; i++) {
+            if (i == other.count() || epochs[i] != other.epochs[i] || starts[i] != other.starts[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Drops the epochs that start at or after an offset. */
     public LeaderEpochs truncatedTo(long endOffset) {
         int kept = epochs.length;

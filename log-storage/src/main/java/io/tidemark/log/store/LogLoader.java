@@ -302,7 +302,7 @@ public final class LogLoader {
             }
             // Checkpoints beyond the end describe lost records, not the ones that will replace them.
             final long end = log.view().endOffset();
-            storeMetadata.offsets().lowerEnd(partition, end, end);
+            storeMetadata.offsets().lowerToRecoveredEnd(partition, end);
             if (found.evidence().isImported()) {
                 finishImport(log, logDir.directory(), topicId);
             }

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.agrona.concurrent.NanoClock;
 
@@ -43,6 +44,9 @@ public final class OffsetCheckpoints {
     private final NanoClock clock;
     private final boolean areRecoveryPointsLost;
     private final boolean hasOwnRecoveryPoints;
+    /** The ends of the logs that are in {@link #lowerToRecoveredEnd}. */
+    private final Map<TopicPartition, Long> recoveredEnds = new ConcurrentHashMap<>();
+
     private boolean isRunning;
     private long lastWriteNs;
     private long lastNamesNs;
@@ -188,6 +192,27 @@ public final class OffsetCheckpoints {
     synchronized void lowerEnd(TopicPartition partition, long recoveryPoint, long highWatermark) throws IOException {
         recoveryPoints.lower(partition, recoveryPoint, recoveryPoint);
         highWatermarks.lower(partition, highWatermark, highWatermark);
+    }
+
+    /**
+     * Like {@link #lowerEnd}. After a power failure most replicas end below their high watermarks, so the logs that
+     * are recovered in parallel share a write.
+     */
+    void lowerToRecoveredEnd(TopicPartition partition, long end) throws IOException {
+        recoveredEnds.put(partition, end);
+        synchronized (this) {
+            try {
+                recoveryPoints.lower(partition, end, end);
+                if (highWatermark(partition) > end) {
+                    final Map<TopicPartition, Long> lowered = new HashMap<>(recoveredEnds);
+                    lowered.entrySet().removeIf(log -> log.getValue() >= highWatermark(log.getKey()));
+                    highWatermarks.set(lowered);
+                }
+                highWatermarks.lower(partition, end, end);
+            } finally {
+                recoveredEnds.remove(partition);
+            }
+        }
     }
 
     /** Sets a recovery point durably. */

@@ -9,8 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -38,28 +36,15 @@ public final class StoreRecovery {
     }
 
     public int run(List<TopicPartition> partitions, Executor executor) {
-        final Semaphore finished = new Semaphore(0);
-        for (final TopicPartition partition : partitions) {
-            final Runnable task = () -> {
-                try {
-                    recover(partition);
-                } catch (final RuntimeException | Error e) {
-                    // The caller's executor might drop it in a future that is never read.
-                    System.getLogger(LoggerNames.STORE)
-                            .log(System.Logger.Level.ERROR, "recovery listener threw: log=" + partition, e);
-                } finally {
-                    finished.release();
-                }
-            };
+        ParallelTasks.run(partitions, executor, partition -> {
             try {
-                executor.execute(task);
-            } catch (final RejectedExecutionException e) {
-                // Fall back to the calling thread.
-                task.run();
+                recover(partition);
+            } catch (final RuntimeException | Error e) {
+                // The caller's executor might drop it in a future that is never read.
+                System.getLogger(LoggerNames.STORE)
+                        .log(System.Logger.Level.ERROR, "recovery listener threw: log=" + partition, e);
             }
-        }
-        // The store is unusable until the tasks finish.
-        finished.acquireUninterruptibly(total);
+        });
         synchronized (this) {
             return failed;
         }

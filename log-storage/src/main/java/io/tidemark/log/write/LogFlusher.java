@@ -16,6 +16,7 @@ import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,7 @@ public final class LogFlusher {
     private final ActiveSegment active;
     private final GroupCommit group;
     private final EpochHistory history;
-    /** The epochs in the checkpoint file; null if it is out of date. Written under the flush lock. */
+    /** The epochs in the checkpoint file; null if they are not known. Written under the flush lock. */
     private volatile @Nullable LeaderEpochs storedEpochs;
 
     // The flushes for flushRecords and flushInterval. Guarded by the monitor, which is never held during I/O.
@@ -62,7 +63,7 @@ public final class LogFlusher {
         this.active = active;
         group = new GroupCommit(owners);
         history = new EpochHistory(context.files());
-        storedEpochs = areEpochsStored ? segments.epochs() : null;
+        storedEpochs = areEpochsStored ? segments.epochs() : context.isStandalone() ? null : history.load();
     }
 
     /** Flushes up to an exclusive offset. Concurrent callers share one fsync. */
@@ -181,7 +182,7 @@ public final class LogFlusher {
 
     /** The epoch history can be rebuilt, so a full disk only causes a later retry. */
     private int writeEpochs(long nowMs) throws IOException {
-        if (nowMs < epochsDueMs || storedEpochs == segments.epochs() || isScannedWhole()) {
+        if (nowMs < epochsDueMs || storedEpochs == segments.epochs() || areEpochsRecoverable()) {
             return 0;
         }
         synchronized (status.flushLock()) {
@@ -197,8 +198,17 @@ public final class LogFlusher {
         }
     }
 
-    /** Recovery reads every batch of such a log anyway, so its epochs wait for the first flush or the close. */
-    private boolean isScannedWhole() {
+    /**
+     * Recovery reads every batch of the active segment anyway. So a replica stores the epochs that begin there only
+     * after the roll or at the close, and a change of leader costs no fsync. Other logs wait for their first flush.
+     */
+    private boolean areEpochsRecoverable() {
+        if (context.isReplica()) {
+            final LeaderEpochs stored = Objects.requireNonNullElse(storedEpochs, LeaderEpochs.EMPTY);
+            final long scanStart = segments.view().active().baseOffset();
+            return segments.epochs().isKnownBelow(scanStart, stored)
+                    && stored.isKnownBelow(scanStart, segments.epochs());
+        }
         return flushPoint.flushedOffset() == 0 && segments.view().segmentCount() == 1;
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import io.tidemark.log.io.internal.ForwardingFileHandle;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

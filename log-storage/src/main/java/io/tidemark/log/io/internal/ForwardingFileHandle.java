@@ -1,9 +1,11 @@
-package io.tidemark.log.io;
+package io.tidemark.log.io.internal;
 
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.MappedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Passes every call to another handle. */
+/** Passes every call to another handle, after an optional action. */
 public class ForwardingFileHandle implements FileHandle {
     private final FileHandle file;
     private final Runnable beforeCall;
