@@ -50,6 +50,10 @@ final class AgentThread implements RunningAgent {
         return started;
     }
 
+    Thread thread() {
+        return thread;
+    }
+
     private void run() {
         try {
             agent.onStart();

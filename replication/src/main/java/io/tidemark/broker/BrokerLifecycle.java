@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
+import io.tidemark.broker.internal.DiskCalls;
 import io.tidemark.broker.internal.DiskProbe;
 import io.tidemark.broker.internal.FlushAgent;
 import io.tidemark.broker.internal.Probes;
@@ -42,6 +43,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NanoClock;
@@ -77,6 +79,7 @@ final class BrokerLifecycle {
     private @Nullable RunningAgent kafkaThread;
     private final List<AgentThread> syncThreads = new ArrayList<>();
     private final LoaderThreads loaders;
+    private final DiskCalls disk = new DiskCalls(new SystemFileSystem());
     private final HeapReserve heap = new HeapReserve(nanoClock);
     private final AgentErrors coordinationErrors;
     private boolean isStoreShared;
@@ -110,7 +113,7 @@ final class BrokerLifecycle {
         openSecurity();
         startHttp();
         InboundLimits limits = SystemDependencies.inboundLimits(config);
-        BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits, stores);
+        BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits, stores, disk);
         LogStore opened = BrokerAgents.openStore(config, dependencies);
         store = opened;
         config = config.with(BrokerSetting.COORDINATION, embedded.start(shared.isEmpty(), opened.life()));
@@ -284,9 +287,18 @@ final class BrokerLifecycle {
     /** Starts a non-blocking agent on a dedicated thread or on the host's invoker. */
     private RunningAgent startAgent(String name, Agent agent, IdleStrategy idle, AgentErrors errors) {
         HostInvoker hosted = invoker;
-        return hosted == null
-                ? AgentThread.start(name, agent, idle, heap::hasRoom, errors)
-                : hosted.start(name, agent, errors);
+        if (hosted == null) {
+            return startThread(name, agent, idle, heap::hasRoom, errors);
+        }
+        disk.assign(agent, Thread.currentThread());
+        return hosted.start(name, agent, errors);
+    }
+
+    private AgentThread startThread(
+            String name, Agent agent, IdleStrategy idle, BooleanSupplier hasMemory, AgentErrors errors) {
+        AgentThread started = AgentThread.start(name, agent, idle, hasMemory, errors);
+        disk.assign(agent, started.thread());
+        return started;
     }
 
     private AgentErrors errorsOf(String part) {
@@ -341,7 +353,7 @@ final class BrokerLifecycle {
                 step("checkpoint the high watermarks", () -> done(created.maintenance()::checkpoint));
                 step("save the replica metadata", () -> done(created.maintenance()::flushReplicaMetadata));
             }
-            step("close the logs", () -> loaders.closeLogs(opened::close));
+            step("close the logs", () -> loaders.closeLogs(() -> closeLogs(opened)));
         } else if (opened != null) {
             step("abandon the logs", () -> loaders.closeLogs(opened::abandon));
         }
@@ -401,12 +413,30 @@ final class BrokerLifecycle {
         }
     }
 
-    private void recoverLogs(LogStore opened) {
-        Workers threads = new Workers(
+    /** Recovering or closing a log mostly waits for fsyncs, which a disk can serve in parallel. */
+    private Workers recoveryThreads() {
+        return new Workers(
                 new Runner(threadName("recovery")),
                 config.recoveryThreads(),
                 Duration.ZERO,
                 errorsOf("a recovery thread")::handle);
+    }
+
+    private void closeLogs(LogStore opened) {
+        Workers threads = recoveryThreads();
+        try {
+            opened.closeOn(threads);
+        } finally {
+            threads.shutDown();
+            for (int i = 0; i < config.recoveryThreads(); i++) {
+                Optional.ofNullable(threads.thread(i))
+                        .ifPresent(thread -> Uninterruptibly.join(thread, config.closeTimeout()));
+            }
+        }
+    }
+
+    private void recoverLogs(LogStore opened) {
+        Workers threads = recoveryThreads();
         try {
             new StartRecovery(config.brokerId(), nanoClock).run(opened, BrokerAgents.logConfig(config), threads);
         } catch (StorageException failed) {
@@ -422,7 +452,7 @@ final class BrokerLifecycle {
         ThreadParker parker = new ThreadParker();
         FlushAgent agent = new FlushAgent(threadName("flush"));
         agent.wakeUp(parker::wakeUp);
-        flushThread = AgentThread.start(
+        flushThread = startThread(
                 agent.roleName(), agent, new ParkIdle(parker::idle), heap::hasRoom, errorsOf("the flush thread"));
         created.store().flushOn(agent);
     }
@@ -434,13 +464,9 @@ final class BrokerLifecycle {
         ThreadParker parker = new ThreadParker();
         created.maintenance().wakeUp(parker::wakeUp);
         DiskProbe probe = new DiskProbe(
-                new SystemFileSystem(),
-                config.dataDirectory(),
-                nanoClock.nanoTime(),
-                created.maintenance()::writeProblem,
-                this::fail);
+                disk, config.dataDirectory(), nanoClock.nanoTime(), created.maintenance()::writeProblem, this::fail);
         created.maintenance().eachCycle(probe::onTime);
-        maintenanceThread = AgentThread.start(
+        maintenanceThread = startThread(
                 threadName("maintenance"),
                 created.maintenance(),
                 new ParkIdle(parker::idle),
@@ -456,7 +482,7 @@ final class BrokerLifecycle {
         agent.sync().wakeUp(parker::wakeUp);
         agent.loadOn(loaders);
         // A failed sync agent fails the lane: appends that wait for an fsync would never be acknowledged.
-        syncThreads.add(AgentThread.start(
+        syncThreads.add(startThread(
                 threadName("sync-" + number),
                 agent.sync(),
                 new ParkIdle(parker::idle),

@@ -15,6 +15,8 @@ final class MemoryDefaults {
 
     private static final long BYTES_PER_CONNECTION = 4 * 1024;
     private static final long BYTES_PER_TLS_CONNECTION = 12 * 1024;
+    private static final long BYTES_PER_RECOVERY_THREAD = 4L << 20;
+    private static final int RECOVERY_THREADS_MAX = 64;
     private static final long REQUEST_BYTES_MAX = 512L << 20;
     private static final long CLEANER_BYTES_MAX = 128L << 20;
 
@@ -104,16 +106,28 @@ final class MemoryDefaults {
         return (int) Math.min(CLEANER_BYTES_MAX, MemoryShare.CLEANER.of(memoryBytes));
     }
 
+    /** Each thread may take 256 KiB of direct memory. */
+    static int recoveryThreads(long memoryBytes) {
+        return (int) Math.min(RECOVERY_THREADS_MAX, memoryBytes / BYTES_PER_RECOVERY_THREAD);
+    }
+
     /** Replaces the values of the dependent settings whose names are not given. */
     static void resolve(Map<String, Object> values, Set<String> given) {
         // A value below the minimum is reported once, not again for each dependent setting.
         long memoryBytes = Math.max(MEMORY_BYTES_MIN, BrokerSetting.MEMORY_BYTES.get(values));
         Map<String, Object> derived = new HashMap<>(Map.of(
-                BrokerSetting.CONNECTIONS_MAX.name(), connectionsMax(memoryBytes, BrokerSetting.SECURITY.get(values)),
-                BrokerSetting.REQUEST_MEMORY_BYTES.name(), requestBytes(memoryBytes),
-                BrokerSetting.GROUP_MEMORY_BYTES.name(), groupBytes(memoryBytes),
-                BrokerSetting.TRANSACTIONAL_ID_MEMORY_BYTES.name(), transactionalIdBytes(memoryBytes),
-                BrokerSetting.CLEANER_MEMORY_BYTES.name(), cleanerBytes(memoryBytes)));
+                BrokerSetting.CONNECTIONS_MAX.name(),
+                connectionsMax(memoryBytes, BrokerSetting.SECURITY.get(values)),
+                BrokerSetting.REQUEST_MEMORY_BYTES.name(),
+                requestBytes(memoryBytes),
+                BrokerSetting.GROUP_MEMORY_BYTES.name(),
+                groupBytes(memoryBytes),
+                BrokerSetting.TRANSACTIONAL_ID_MEMORY_BYTES.name(),
+                transactionalIdBytes(memoryBytes),
+                BrokerSetting.RECOVERY_THREADS.name(),
+                recoveryThreads(memoryBytes),
+                BrokerSetting.CLEANER_MEMORY_BYTES.name(),
+                cleanerBytes(memoryBytes)));
         derived.keySet().removeAll(given);
         values.putAll(derived);
     }

@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
+import io.tidemark.broker.internal.DiskCalls;
 import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
@@ -53,13 +54,14 @@ final class SystemDependencies {
 
     /** Returns the real clocks, network and file system. */
     static BrokerAgents.Dependencies ofBroker(
-            BrokerConfig config, BrokerSecurity security, InboundLimits limits, StoreClients stores) {
+            BrokerConfig config, BrokerSecurity security, InboundLimits limits, StoreClients stores, DiskCalls disk) {
         return new BrokerAgents.Dependencies(
                 nanoClock(),
                 epochClock(),
                 random(),
                 withLogin(NettyTransport.factory(limits, security.tls()), config, security),
-                LogStore::open,
+                (directory, storeConfig) -> LogStore.open(directory, storeConfig, disk, epochClock(), nanoClock()),
+                disk,
                 LaneLimits.defaults(),
                 FetchConfig.defaults(),
                 security,

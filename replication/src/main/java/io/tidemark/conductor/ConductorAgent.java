@@ -60,7 +60,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         this.log = state.log();
         this.failure = context.observer().firstFailure();
         this.laneFailure = "the lane has failed";
-        this.watchdog = new ConductorWatchdog(queue::drains, context, state.lease(), log);
+        this.watchdog = new ConductorWatchdog(this, queue::drains, context, state.lease(), log);
         this.catchUp = new CatchUp(context.identity().brokerId(), this::replicaSizes);
     }
 

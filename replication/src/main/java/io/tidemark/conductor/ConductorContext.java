@@ -38,6 +38,7 @@ public record ConductorContext(
         StoreSwitch stores,
         TransportFactory transports,
         MaintenanceAgent maintenance,
+        DiskProgress diskProgress,
         NanoClock nanoClock,
         EpochClock epochClock,
         RandomGenerator random,

@@ -3,6 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.LeaseHolder;
 import java.util.function.LongSupplier;
+import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,12 +18,20 @@ final class ConductorWatchdog {
     private final Watchdog watchdog;
     private volatile @Nullable BrokerSession session;
 
-    ConductorWatchdog(LongSupplier progress, ConductorContext context, LeaseHolder lease, ConductorEventLogger log) {
+    ConductorWatchdog(
+            Agent conductor,
+            LongSupplier progress,
+            ConductorContext context,
+            LeaseHolder lease,
+            ConductorEventLogger log) {
         this.log = log;
         this.observer = context.observer();
         this.lease = lease;
-        this.watchdog = new Watchdog(
+        // A host that runs the agents itself also makes the disk calls of the lanes on this thread.
+        this.watchdog = Watchdog.of(
+                conductor,
                 progress,
+                context.diskProgress(),
                 () -> true,
                 Watchdog.timeoutNs(context.identity().sessionTtl().toNanos()));
     }

@@ -88,7 +88,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         queue.wakeUp(transport::wakeUp);
         Handshakes handshakes = new Handshakes(brokerId);
         lanes = new Lanes(agents.stream().map(LaneAgent::proxy).toList());
-        laneWatchdog = new LaneWatchdog(agents, disk, self.sessionTtl().toNanos(), log);
+        laneWatchdog = new LaneWatchdog(agents, state.context(), log);
 
         roles = new RoleDriver(brokerId, calls, disk, lanes, log, context.observer());
         metadata = newMetadataApplier(brokerId, disk);

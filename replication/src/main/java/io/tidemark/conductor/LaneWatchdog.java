@@ -2,9 +2,11 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.pipeline.LaneAgent;
+import io.tidemark.pipeline.progress.SyncAgent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,16 +25,21 @@ final class LaneWatchdog {
     private final MaintenanceAgent disk;
     private final ConductorEventLogger log;
 
-    LaneWatchdog(List<LaneAgent> lanes, MaintenanceAgent disk, long sessionTtlNs, ConductorEventLogger log) {
+    LaneWatchdog(List<LaneAgent> lanes, ConductorContext context, ConductorEventLogger log) {
         this.lanes = List.copyOf(lanes);
-        this.disk = disk;
+        this.disk = context.maintenance();
         this.log = log;
-        long timeoutNs = Watchdog.timeoutNs(sessionTtlNs);
-        upkeep = new Watchdog(disk::runningUpkeep, () -> true, Math.max(timeoutNs, UPKEEP_TIMEOUT_MIN_NS));
+        DiskProgress calls = context.diskProgress();
+        long timeoutNs = Watchdog.timeoutNs(context.identity().sessionTtl().toNanos());
+        upkeep = Watchdog.of(disk, disk::cycles, calls, () -> true, Math.max(timeoutNs, UPKEEP_TIMEOUT_MIN_NS));
+        ToLongFunction<Thread> loaderCalls = calls::of;
         for (LaneAgent lane : lanes) {
-            threads.add(new Watchdog(lane.proxy()::moves, lane.proxy()::ping, timeoutNs));
-            fsyncs.add(new Watchdog(lane.sync()::replies, () -> true, timeoutNs));
-            loads.add(new Watchdog(lane::oldestLoad, () -> true, timeoutNs));
+            threads.add(Watchdog.of(lane, lane.proxy()::moves, calls, lane.proxy()::ping, timeoutNs));
+            SyncAgent sync = lane.sync();
+            // Retries make disk calls for as long as there is no file descriptor.
+            DiskProgress syncCalls = agent -> sync.isRetrying() ? 0 : calls.of(agent);
+            fsyncs.add(Watchdog.of(sync, sync::replies, syncCalls, () -> true, timeoutNs));
+            loads.add(new Watchdog(() -> lane.loadProgress(loaderCalls), () -> true, timeoutNs));
         }
     }
 
@@ -57,17 +64,15 @@ final class LaneWatchdog {
     }
 
     private @Nullable String findStalled(long nowNs) {
-        String stalled = upkeep.isCallStalled(nowNs) ? "the disk of the data directory" : null;
+        String stalled = upkeep.isStalledWhile(!disk.isReplaying(), nowNs) ? "the disk of the data directory" : null;
         for (int lane = 0; lane < lanes.size(); lane++) {
             if (threads.get(lane).isStalled(nowNs)) {
                 stalled = "lane " + lane;
             }
-            if (!lanes.get(lane).sync().isAwaited()) {
-                fsyncs.get(lane).rest();
-            } else if (fsyncs.get(lane).isStalled(nowNs)) {
+            if (fsyncs.get(lane).isStalledWhile(lanes.get(lane).sync().isAwaited(), nowNs)) {
                 stalled = "the disk of lane " + lane;
             }
-            if (loads.get(lane).isCallStalled(nowNs)) {
+            if (loads.get(lane).isStalledWhile(lanes.get(lane).isLoading(), nowNs)) {
                 stalled = "a read from the disk of lane " + lane;
             }
         }

@@ -77,8 +77,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private LongConsumer eachCycle = nowNs -> {};
     private long nextCheckpointNs;
     private boolean isCheckpointFailing;
-    private long upkeeps;
-    private volatile long runningUpkeep;
+    private volatile boolean isReplaying;
     private volatile @Nullable String writeProblem;
 
     private volatile Optional<String> clusterId;
@@ -141,7 +140,6 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public int doWork() {
         int count = commands.drain(COMMANDS_PER_CYCLE);
-        runningUpkeep = ++upkeeps;
         try {
             return count + (count < COMMANDS_PER_CYCLE ? replicaMetadata.writeNext() : 0) + upkeep();
         } catch (RuntimeException | Error thrown) {
@@ -151,17 +149,17 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             // Unlike a command, all of this is repeated in a later cycle.
             Runner.pause();
             return count;
-        } finally {
-            runningUpkeep = 0;
         }
     }
 
-    /**
-     * Identifies the round of periodic work that is running, for stall detection; 0 if there is none. Commands do not
-     * count, because the recovery of a log can take any time.
-     */
-    long runningUpkeep() {
-        return runningUpkeep;
+    /** Counts the duty cycles, for stall detection. */
+    long cycles() {
+        return commands.drains();
+    }
+
+    /** Whether the agent is reading a log through its mappings, which makes no disk calls and can take any time. */
+    boolean isReplaying() {
+        return isReplaying;
     }
 
     /** Says why the data directory rejects writes, which fences the broker. Null says that it accepts them again. */
@@ -272,11 +270,14 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             } else if (store.life().lostLogs().contains(topicPartition)) {
                 throw new LostLogException(topicPartition);
             }
+            isReplaying = true;
             ProducerReplay.rebuild(producers, log);
         } catch (StorageException unusable) {
             // An open log can be neither reopened nor quarantined.
             store.closeLog(topicPartition);
             throw unusable;
+        } finally {
+            isReplaying = false;
         }
         gauges.put(topicPartition, gauge);
         return new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);

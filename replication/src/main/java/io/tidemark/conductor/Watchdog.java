@@ -2,10 +2,13 @@ package io.tidemark.conductor;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.agrona.concurrent.Agent;
 
 /**
  * Distinguishes a stalled agent from an idle one by pinging it after half of the timeout without progress. Other
  * brokers cannot detect a stall, because the broker stays registered. Used by one thread other than the agent's.
+ *
+ * <p>Each {@linkplain DiskProgress disk call} is progress, so the timeout limits one call, never a series of them.
  */
 final class Watchdog {
     /** A busy disk can cause shorter stalls. */
@@ -34,18 +37,21 @@ final class Watchdog {
         this.timeoutNs = timeoutNs;
     }
 
+    /** Watches an agent, which makes progress with each of its own steps and each of its disk calls. */
+    static Watchdog of(Agent agent, LongSupplier steps, DiskProgress disk, BooleanSupplier ping, long timeoutNs) {
+        return new Watchdog(() -> steps.getAsLong() + disk.of(agent), ping, timeoutNs);
+    }
+
     static long timeoutNs(long sessionTtlNs) {
         return Math.max(TIMEOUT_MIN_NS, sessionTtlNs);
     }
 
-    /** Resets the timer while no progress is expected. */
-    void rest() {
-        lastProgress = -1;
-    }
-
-    /** Like {@link #isStalled}, if the progress is the number of the call that is running, or 0 between calls. */
-    boolean isCallStalled(long nowNs) {
-        return isStalled(nowNs) && lastProgress != 0;
+    /** Like {@link #isStalled}, but resets the timer while no progress is expected. */
+    boolean isStalledWhile(boolean isExpected, long nowNs) {
+        if (!isExpected) {
+            lastProgress = -1;
+        }
+        return isExpected && isStalled(nowNs);
     }
 
     /** Must be called many times per timeout. */

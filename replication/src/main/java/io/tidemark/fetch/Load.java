@@ -1,11 +1,14 @@
 package io.tidemark.fetch;
 
 import io.tidemark.wire.ErrorCode;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Work that may wait for the disk, which a {@link LoadScheduler} runs outside the lane. Single use. */
 public abstract class Load {
     private volatile boolean hasRun;
+    private volatile @Nullable Thread thread;
+    private volatile long steps;
     private @Nullable Throwable failure;
     private boolean isDone;
 
@@ -32,7 +35,18 @@ public abstract class Load {
         return hasRun;
     }
 
+    /** Reports that a long load has read a part of its mapped pages, which the watchdog cannot see. */
+    protected final void advanced(long total) {
+        steps = total;
+    }
+
+    final long progress(ToLongFunction<Thread> diskCalls) {
+        Thread loader = thread;
+        return loader == null ? 0 : steps + diskCalls.applyAsLong(loader);
+    }
+
     final void execute() {
+        thread = Thread.currentThread();
         try {
             run();
         } catch (RuntimeException | Error e) {

@@ -13,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +62,7 @@ public final class LoadScheduler {
 
     private final List<Running> running = new ArrayList<>(RUNNING_MAX);
     private volatile boolean hasResults;
-    private volatile long oldestRunning;
+    private volatile @Nullable Running oldestRunning;
     private long started;
     private int nextKind;
     private @Nullable Load reportedSlow;
@@ -113,9 +114,16 @@ public final class LoadScheduler {
         return hasResults;
     }
 
-    /** Returns a number that identifies the oldest running load, or 0 if there is none. Thread-safe. */
-    public long oldestRunning() {
-        return oldestRunning;
+    /** Returns whether the oldest load is unfinished. A busy lane may take its result much later. Thread-safe. */
+    public boolean isLoading() {
+        Running oldest = oldestRunning;
+        return oldest != null && !oldest.load.hasRun();
+    }
+
+    /** Returns a number that changes when the oldest load advances, or another takes its place. Thread-safe. */
+    public long progress(ToLongFunction<Thread> diskCalls) {
+        Running oldest = oldestRunning;
+        return oldest == null ? 0 : (oldest.number << Integer.SIZE) + oldest.load.progress(diskCalls);
     }
 
     /** Completes the loads that have run, starts the next ones, and returns the number completed. */
@@ -145,7 +153,7 @@ public final class LoadScheduler {
         for (int i = 0; i < running.size(); i++) {
             if (running.get(i).load.hasRun()) {
                 Running finished = running.remove(i);
-                oldestRunning = running.isEmpty() ? 0 : running.get(0).number;
+                oldestRunning = running.isEmpty() ? null : running.get(0);
                 return finished;
             }
         }
@@ -235,7 +243,7 @@ public final class LoadScheduler {
         Load load = first.getValue();
         Runnable task = () -> execute(load);
         running.add(new Running(queue, first.getKey(), load, nowNs(), ++started));
-        oldestRunning = running.get(0).number;
+        oldestRunning = running.get(0);
         try {
             threads.execute(task);
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {

@@ -97,6 +97,7 @@ final class MarkerSearch extends Load {
                 if (log.read(offset, READ_BYTES, Long.MAX_VALUE, slice)) {
                     log.forEachBatch(offset, slice.nextOffset(), this::onBatch);
                     bytes += slice.length();
+                    advanced(bytes);
                 } else {
                     // No marker will follow: the log is from Kafka, or the marker was lost.
                     spans.abandonBelow(read.stableOffset);

@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToLongFunction;
 import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
@@ -62,10 +63,16 @@ public final class LaneAgent implements Agent {
         loaders = threads;
     }
 
-    /** Identifies the read that has waited longest for the disk, for stall detection; 0 if none waits. Any thread. */
-    public long oldestLoad() {
+    /** See {@link LoadScheduler#isLoading}. Any thread. */
+    public boolean isLoading() {
         LoadScheduler current = loads;
-        return current == null ? 0 : current.oldestRunning();
+        return current != null && current.isLoading();
+    }
+
+    /** See {@link LoadScheduler#progress}. Any thread. */
+    public long loadProgress(ToLongFunction<Thread> diskCalls) {
+        LoadScheduler current = loads;
+        return current == null ? 0 : current.progress(diskCalls);
     }
 
     /** Thread-safe, and does not wait for the lane. {@code led} has the partitions that the broker leads. */

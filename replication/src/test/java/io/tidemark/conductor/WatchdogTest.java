@@ -52,7 +52,7 @@ class WatchdogTest {
         replies = false;
         long now = 0;
         for (; now < 2 * PATIENCE; now += 100) {
-            watch.rest();
+            assertFalse(watch.isStalledWhile(false, now));
         }
         for (long until = now + PATIENCE; now < until; now += 100) {
             assertFalse(watch.isStalled(now), "now=" + now);

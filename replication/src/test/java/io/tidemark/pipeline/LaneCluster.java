@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 
 /** Lanes of several brokers in one thread, with a clock and a network that the test moves, and a simple controller. */
 final class LaneCluster implements AutoCloseable {
@@ -32,13 +33,17 @@ final class LaneCluster implements AutoCloseable {
     boolean commitProposals = true;
     long nowNs = 1_000_000_000L;
 
+    /** The time that the lanes have spent within their duty cycles. */
+    LongSupplier busyNs = () -> 0;
+
     LaneCluster(Path directory, int brokers) {
         this(directory, brokers, LaneNode.Settings.defaults());
     }
 
     LaneCluster(Path directory, int brokers, LaneNode.Settings settings) {
         for (int id = 1; id <= brokers; id++) {
-            LaneNode node = new LaneNode(id, directory.resolve("node" + id), network, () -> nowNs, settings);
+            LaneNode node = new LaneNode(
+                    id, directory.resolve("node" + id), network, () -> nowNs + busyNs.getAsLong(), settings);
             nodes.add(node);
             node.start();
         }

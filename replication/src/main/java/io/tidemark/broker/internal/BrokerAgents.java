@@ -7,6 +7,7 @@ import io.tidemark.broker.OnCoordinationLoss;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.conductor.ConductorContext;
 import io.tidemark.conductor.ConductorObserver;
+import io.tidemark.conductor.DiskProgress;
 import io.tidemark.conductor.MaintenanceAgent;
 import io.tidemark.conductor.session.StoreOpener;
 import io.tidemark.conductor.session.StoreSwitch;
@@ -75,6 +76,7 @@ public final class BrokerAgents {
             RandomGenerator random,
             TransportFactory transports,
             Stores stores,
+            DiskProgress diskProgress,
             LaneLimits limits,
             FetchConfig fetch,
             BrokerSecurity security,
@@ -117,6 +119,7 @@ public final class BrokerAgents {
                 stores,
                 dependencies.transports(),
                 maintenance,
+                dependencies.diskProgress(),
                 dependencies.nanoClock(),
                 dependencies.epochClock(),
                 dependencies.random(),

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every {@link #offer} is completed by one event in the lane's ring. The agent pauses while the ring is full.
  *
  * <p><b>Threading:</b> {@link #doWork} blocks on the disk and needs its own thread. The lane's thread calls {@link
- * #offer} and {@link #wake}; any thread may call {@link #replies} and {@link #isAwaited}.
+ * #offer} and {@link #wake}; any thread may call the methods for stall detection.
  */
 public final class SyncAgent implements Agent {
     /** Further requests wait in {@link SyncRequests}. */
@@ -42,7 +42,8 @@ public final class SyncAgent implements Agent {
     private final AtomicLong replies = new AtomicLong();
     private volatile Runnable wakeUp = () -> {};
     private @Nullable LanePartition unfinished;
-    private @Nullable LanePartition completed;
+    private volatile @Nullable LanePartition completed;
+    private volatile boolean isRetrying;
     private @Nullable Throwable failure;
 
     public SyncAgent(String name, LaneProxy lane, NanoClock clock) {
@@ -76,9 +77,14 @@ public final class SyncAgent implements Agent {
         return replies.get();
     }
 
-    /** Returns whether a request is in flight. */
+    /** Returns whether a request is in flight, unless the agent itself waits for room in the lane's ring. */
     public boolean isAwaited() {
-        return requests.get() != replies.get();
+        return requests.get() != replies.get() && completed == null;
+    }
+
+    /** Returns whether a request waits for a file descriptor. */
+    public boolean isRetrying() {
+        return isRetrying;
     }
 
     public LatencyRecorder latency() {
@@ -102,6 +108,7 @@ public final class SyncAgent implements Agent {
 
     private int fsyncQueued() {
         int work = 0;
+        isRetrying = !deferred.isEmpty();
         // Retries do not count as work, so that the thread idles between them.
         if (unfinished != null) {
             fsync(unfinished);

@@ -146,6 +146,7 @@ final class SimBroker {
                     random,
                     transports,
                     (path, storeConfig) -> LogStore.open(path, storeConfig, files, epochClock, nanoClock),
+                    this::diskProgress,
                     world.parameters().sizes().limits(),
                     world.parameters().sizes().fetch(),
                     BrokerSecurity.none(),
@@ -235,6 +236,11 @@ final class SimBroker {
             if (agent != null) {
                 agent.parked(timeoutNs);
             }
+        }
+
+        @Override
+        long fsyncs() {
+            return disk.calls(FaultyFileSystem.Call.FORCE) + disk.calls(FaultyFileSystem.Call.SYNC_DIRECTORY);
         }
 
         @Override

@@ -3,6 +3,10 @@ package io.tidemark.sim;
 /** A simulated machine: a host name, clocks, and a kernel that outlives its processes. */
 final class SimMachine {
     final String host;
+
+    /** How long an fsync takes; see {@link SlowDisks}. */
+    long fsyncNs;
+
     /** A machine without power does not even refuse connections. */
     boolean powered = true;
     /** The factor by which its agents' steps are delayed. */

@@ -65,6 +65,21 @@ class SimProcess {
         agents.get(number % agents.size()).stall(forNs);
     }
 
+    /** Returns the number of fsyncs on this process's disk. */
+    long fsyncs() {
+        return 0;
+    }
+
+    /** Returns how many slow fsyncs an agent has waited for. */
+    final long diskProgress(Object worker) {
+        for (SimAgent each : agents) {
+            if (each.agent == worker) {
+                return each.fsyncsDone;
+            }
+        }
+        return 0;
+    }
+
     void die() {
         dead = true;
     }
@@ -150,6 +165,8 @@ class SimProcess {
         private long plannedNs = Long.MAX_VALUE;
         private long parkNs;
         private long stalledUntilNs;
+        private long fsyncsLeft;
+        private long fsyncsDone;
         private boolean isParked;
         private boolean stopped;
 
@@ -201,6 +218,9 @@ class SimProcess {
                 return;
             }
             plannedNs = Long.MAX_VALUE;
+            if (fsyncsLeft > 0) {
+                return;
+            }
             if (isPaused()) {
                 plan(pausedUntilNs - world.scheduler().nowNs());
                 return;
@@ -214,7 +234,12 @@ class SimProcess {
                 world.countWakeUp();
             }
             int[] work = new int[1];
+            long fsyncsBefore = fsyncs();
             within(() -> work[0] = doWork());
+            if (machine.fsyncNs > 0 && fsyncs() > fsyncsBefore) {
+                fsyncsLeft = fsyncs() - fsyncsBefore;
+                awaitFsync();
+            }
             if (dead || stopped) {
                 return;
             }
@@ -231,6 +256,17 @@ class SimProcess {
             within(park);
             isParked = true;
             plan(Math.max(world.stepDelayNs(machine), parkNs));
+        }
+
+        private void awaitFsync() {
+            world.scheduler().after(machine.fsyncNs, () -> {
+                fsyncsDone++;
+                if (--fsyncsLeft > 0) {
+                    awaitFsync();
+                } else {
+                    wake();
+                }
+            });
         }
 
         private int doWork() {

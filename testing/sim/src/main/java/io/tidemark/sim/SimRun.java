@@ -148,6 +148,9 @@ final class SimRun {
         MachineWorkload machine = seed % 20 == 13 ? MachineWorkload.start(cluster, seed) : null;
         TransactionWorkload transactions = hasTransactions ? TransactionWorkload.start(cluster, seed) : null;
         nemesis.plan(faults);
+        if (SlowDisks.areIn(seed)) {
+            SlowDisks.vary(cluster, seed);
+        }
         cluster.clients().forEach(SimClient::work);
         if (seed % 10 == 9) {
             new ConditionalWriters(cluster, cluster.clients().get(0)).work(new SplittableRandom(seed));
@@ -177,6 +180,10 @@ final class SimRun {
         if (!cluster.commands().isEmpty()) {
             MoveEnd.moveWithoutFaults(cluster);
         }
+        if (SlowDisks.areIn(seed)) {
+            SlowDisks.check(cluster);
+            converge(cluster, nemesis);
+        }
         int changes = cluster.oracle().leaderChanges();
         crashGapNs = OneCrash.check(cluster);
         awaitConvergence(cluster);
@@ -195,6 +202,7 @@ final class SimRun {
 
     private void converge(SimCluster cluster, Nemesis nemesis) {
         nemesis.heal();
+        SlowDisks.set(cluster, 0);
         MoveEnd.awaitUsableStore(cluster);
         cluster.runFor(2 * SECOND_NS);
         cluster.clients().forEach(SimClient::stopSending);

@@ -17,6 +17,30 @@ final class StallScenarios {
         scenario.awaitInSync(a, true);
     }
 
+    // L-19, F18: the first flush of a log needs several fsyncs, which together take longer than the session TTL.
+    @Setup(fsynced = true)
+    void shouldKeepLeadersWhileAFlushNeedsManySlowFsyncs(Scenario scenario) {
+        SlowDisks.check(scenario.cluster);
+    }
+
+    // L-19, F18: one round of maintenance flushes every log, which takes more than a minute.
+    @Setup(partitions = 16)
+    void shouldKeepLeadersDuringALongRoundOfMaintenance(Scenario scenario) {
+        scenario.alter("flush.ms", "200");
+        scenario.runFor(Scenario.SECOND_NS);
+        SlowDisks.check(scenario.cluster);
+    }
+
+    // R-02, F18: one fsync of the leader's maintenance takes 50 s.
+    void shouldResignWhenMaintenanceHangs(Scenario scenario) {
+        SimBroker a = scenario.leader();
+        a.machine.fsyncNs = 50 * Scenario.SECOND_NS;
+        scenario.commit(1);
+        scenario.awaitOtherLeader(a);
+        a.machine.fsyncNs = 0;
+        scenario.awaitInSync(a, true);
+    }
+
     // one of two lanes ends silently. The other still accepts connections.
     @Setup(partitions = 4, lanes = 2)
     void shouldResignWhenALaneEnds(Scenario scenario) {

@@ -100,6 +100,35 @@ final class ClusterWorkTest {
         }
     }
 
+    // The logs have been flushed, like those that have run for a while. The remaining fsyncs are for checkpoints.
+    @Test
+    void shouldChangeALeader() {
+        try (SimCluster cluster = start(false)) {
+            SimClient client = cluster.clients().get(0);
+            Producer producer = producerOf(client);
+            Runnable commitEverywhere = () -> {
+                for (int partition = 0; partition < PARTITIONS; partition++) {
+                    commit(cluster, producer, partition);
+                }
+                cluster.runFor(2 * SECOND_NS);
+            };
+            createTopic(cluster, PARTITIONS);
+            complete(cluster, client.client().alterTopic(TOPIC, Map.of("flush.ms", "100")));
+            commitEverywhere.run();
+            complete(cluster, client.client().alterTopic(TOPIC, Map.of("flush.ms", "" + Long.MAX_VALUE)));
+            cluster.runFor(2 * SECOND_NS);
+
+            new Work("change the leader of a replica")
+                    .count(() -> counters(cluster), PARTITIONS * (REPLICAS.size() - 1), () -> {
+                        SimBroker leader = cluster.broker(REPLICAS.get(0));
+                        leader.kill();
+                        cluster.oracle().onDied(leader);
+                        commitEverywhere.run();
+                    })
+                    .assertAtMost(FSYNCS, 0.6);
+        }
+    }
+
     private SimCluster start(boolean isFsynced) {
         Parameters parameters = Parameters.plain(3, 1, 3, 2, new Parameters.Modes(isFsynced, false, 1, 0, false));
         SimCluster cluster = new SimCluster(SEED, parameters, false);
