@@ -73,7 +73,7 @@ import org.jspecify.annotations.Nullable;
  *       int, int, AppendRules)}, {@link #lastAppendTimeMs}, {@link #appendReplicated}, {@link #producers}
  *   <li>Leader epochs: {@link #startEpoch}, {@link #latestEpoch}, {@link #endOffsetForEpoch}
  *   <li>Deletion on all replicas: {@link #scheduleDeleteBefore}, {@link #limitTombstoneRemoval}, {@link
- *       #appliedTombstoneLimit}, {@link #inheritTombstoneRemoval}
+ *       #appliedTombstoneLimit}, {@link #inheritTombstoneRemoval}, {@link #replicaRetention}
  *   <li>Disk faults: {@link #retryAllocation}, {@link #suspect}
  * </ul>
  */
@@ -98,6 +98,7 @@ public final class Log implements AutoCloseable {
     private final LogRetention retention;
     private final WriterGuard ownership;
     private final LogProducers producers;
+    private final ReplicaRetention replicaRetention;
     private final WaitingAppends waitingAppends;
     /** Created on first use, because it needs threads. */
     private volatile @Nullable DurableFutures durableFutures;
@@ -125,6 +126,7 @@ public final class Log implements AutoCloseable {
         retention = core.retention();
         ownership = core.ownership();
         producers = new LogProducers(owners, reader, core.snapshots());
+        replicaRetention = new ReplicaRetention(core);
         waitingAppends = new WaitingAppends(core);
     }
 
@@ -968,6 +970,11 @@ public final class Log implements AutoCloseable {
     /** For brokers: returns the idempotent producer state, for use by the owner thread. */
     public LogProducers producers() {
         return producers;
+    }
+
+    /** For brokers: returns the ages and evictions that replicas exchange. */
+    public ReplicaRetention replicaRetention() {
+        return replicaRetention;
     }
 
     /**

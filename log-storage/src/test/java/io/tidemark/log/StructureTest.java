@@ -74,6 +74,7 @@ class StructureTest {
             "LogSlice",
             "LogPositions",
             "LogProducers",
+            "ReplicaRetention",
             "StoreLife",
             "MetadataCheckpoint",
             "StandaloneLogs",

@@ -103,6 +103,13 @@ public final class LeaderEpochs {
                         Arrays.copyOfRange(starts, gone, starts.length));
     }
 
+    /** Returns the epoch of the record before an offset, or {@code NO_EPOCH}. */
+    public int epochBefore(long offset) {
+        final int found = Arrays.binarySearch(starts, offset);
+        final int earlier = found >= 0 ? found : -found - 1;
+        return earlier == 0 ? BatchDescriptor.NO_EPOCH : epochs[earlier - 1];
+    }
+
     public EpochEnd endOf(int epoch, long logStartOffset, long logEndOffset) {
         int number = epochs.length - 1;
         while (number >= 0 && epochs[number] > epoch) {

@@ -390,7 +390,7 @@ public final class CompactionPass {
             }
         } finally {
             if (isSwapped) {
-                retention.merged(group);
+                retention.ages().merged(group, cleaned);
                 if (bytesOf(cleaned) < groupBytes()) {
                     shortage.onFreed();
                 }

@@ -1,16 +1,10 @@
 package io.tidemark.log.clean;
 
-import static java.nio.ByteOrder.BIG_ENDIAN;
-
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.OffsetOutOfRangeException;
-import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.RollPolicy;
 import io.tidemark.log.segment.Segment;
@@ -22,23 +16,16 @@ import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.SizeLimit;
-import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.write.ActiveSegment;
 import io.tidemark.log.write.LogFlusher;
 import io.tidemark.log.write.SegmentRemoval;
 import io.tidemark.log.write.SnapshotFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
-import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks segment ages and deletes the oldest segments. Age counts from this node's last append, as observed or, for an
- * earlier run, from the file's modification time. Uncertain times are rounded up. All times use {@link StoreClock}.
- *
- * <p>The maintenance thread tracks ages. Any thread may delete, under the flush lock.
+ * Deletes the oldest segments of a log. The maintenance thread decides. Any thread may delete, under the flush lock.
  */
 public final class LogRetention {
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -54,22 +41,17 @@ public final class LogRetention {
     private final LogFlusher flusher;
     private final SegmentRemoval removal;
     private final SnapshotFiles snapshots;
-    private final Long2LongHashMap storedAtMs = new Long2LongHashMap(UNKNOWN);
+    private final SegmentAges ages;
+    private final LogEviction eviction;
     private final LogFacts facts = new LogFacts();
     private final AtomicReference<@Nullable LogStartChange> scheduled = new AtomicReference<>();
-    /** Base offset of the oldest segment at the last check. */
-    private long knownFrom;
-
     private long generation;
     private long activeBase;
     private long seenEnd;
     private long changedMs = UNKNOWN;
     private long markedMs = UNKNOWN;
-    private long bornMs = UNKNOWN;
-    private long inheritedEnd;
+
     private long seenBytes;
-    /** Whether the map ran out of memory while it grew. It would then never grow again. */
-    private boolean isMapOverfull;
 
     public LogRetention(
             LogOwners owners,
@@ -87,12 +69,22 @@ public final class LogRetention {
         this.flusher = flusher;
         this.removal = removal;
         this.snapshots = snapshots;
+        ages = new SegmentAges(owners);
+        eviction = new LogEviction(owners);
         final LogView view = segments.view();
         generation = view.generation();
         activeBase = view.active().baseOffset();
         seenEnd = view.endOffset();
-        inheritedEnd = seenEnd;
+
         seenBytes = view.sizeBytes();
+    }
+
+    public SegmentAges ages() {
+        return ages;
+    }
+
+    public LogEviction eviction() {
+        return eviction;
     }
 
     /** Records what changed since the last check. */
@@ -100,24 +92,12 @@ public final class LogRetention {
         final long end = segments.view().endOffset();
         final LogView view = segments.view();
         final long base = view.active().baseOffset();
-        if (view.generation() != generation) {
-            // After a truncation a base offset may identify a different segment.
+        if (view.generation() != generation || base != activeBase || end != seenEnd) {
+            for (int i = view.floor(activeBase); i < view.segmentCount(); i++) {
+                ages.observe(view.segment(i));
+            }
             generation = view.generation();
-            storedAtMs.clear();
-            inheritedEnd = Math.min(inheritedEnd, base);
-            begin(base, end, nowMs);
-        } else if (base != activeBase) {
-            if (base != seenEnd) {
-                setStoredAt(activeBase, nowMs);
-            } else if (changedMs != UNKNOWN) {
-                // No append since the last check, and a roll does not reset the age.
-                setStoredAt(activeBase, changedMs);
-            }
-            begin(base, end, nowMs);
-        } else if (end != seenEnd) {
-            if (seenEnd <= base) {
-                bornMs = nowMs;
-            }
+            activeBase = base;
             seenEnd = end;
             changedMs = nowMs;
         }
@@ -201,13 +181,6 @@ public final class LogRetention {
         return Math.max(0, seenBytes - before);
     }
 
-    private void begin(long base, long end, long nowMs) {
-        activeBase = base;
-        seenEnd = end;
-        changedMs = nowMs;
-        bornMs = nowMs;
-    }
-
     /**
      * Returns the log as the policy wants to see it.
      *
@@ -229,69 +202,13 @@ public final class LogRetention {
         }
         for (int i = 0; i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
-            facts.add(segment.baseOffset(), segment.size(), storedAt(segment, nowMs));
+            facts.add(segment.baseOffset(), segment.size(), Math.min(nowMs, ages.lastMs(segment)));
         }
-        forgetBelow(view.segment(0).baseOffset());
+
         return facts;
     }
 
-    private long storedAt(Segment segment, long nowMs) {
-        final long base = segment.baseOffset();
-        if (base == activeBase) {
-            if (changedMs == UNKNOWN) {
-                changedMs = fileTime(segment, nowMs);
-            }
-            return changedMs;
-        }
-        long at = storedAtMs.get(base);
-        if (at == UNKNOWN) {
-            at = base < inheritedEnd ? fileTime(segment, nowMs) : nowMs;
-            setStoredAt(base, at);
-        }
-        return at;
-    }
-
-    /** Gives the segment that replaces these the age of the newest. */
-    void merged(List<Segment> sources) {
-        long newestMs = UNKNOWN;
-        for (final Segment source : sources) {
-            newestMs = Math.max(newestMs, storedAtMs.remove(source.baseOffset()));
-        }
-        if (newestMs != UNKNOWN) {
-            setStoredAt(sources.get(0).baseOffset(), newestMs);
-        }
-    }
-
-    private void setStoredAt(long baseOffset, long timeMs) {
-        if (isMapOverfull) {
-            storedAtMs.compact();
-        }
-        isMapOverfull = true;
-        storedAtMs.put(baseOffset, timeMs);
-        isMapOverfull = false;
-    }
-
-    private long fileTime(Segment segment, long nowMs) {
-        try {
-            final long changedAt = context.files().fileSystem().lastModifiedMs(segment.path());
-            return Math.min(nowMs, context.storeClock().timeOf(changedAt));
-        } catch (final IOException e) {
-            // Treat an unknown age as new. Reads report a missing file.
-            return nowMs;
-        }
-    }
-
-    private void forgetBelow(long offset) {
-        if (offset != knownFrom) {
-            knownFrom = offset;
-            storedAtMs.keySet().removeIfLong(base -> base < offset);
-        }
-    }
-
-    /**
-     * Whether the active segment is non-empty, and old or large enough to roll. After a restart this uses the client's
-     * timestamp in the first batch; a wrong one mistimes one roll but deletes nothing.
-     */
+    /** Whether the active segment is non-empty, and old or large enough to roll. */
     public boolean isActiveDue(long nowMs) {
         final Segment active = segments.view().active();
         if (active.size() == 0 || active.baseOffset() != activeBase) {
@@ -300,9 +217,7 @@ public final class LogRetention {
         if (isActiveOversized()) {
             return true;
         }
-        if (bornMs == UNKNOWN) {
-            bornMs = firstTimestamp(active, nowMs);
-        }
+        final long bornMs = Math.min(nowMs, ages.firstMs(active));
         final LogConfig config = settings.config();
         return nowMs - bornMs >= config.segmentAge().toMillis()
                 || hidesGarbage(active)
@@ -316,19 +231,6 @@ public final class LogRetention {
                 && settings.config().cleanupPolicy().compacts()
                 && active.size()
                         >= Math.max(COMPACTED_ROLL_BYTES_MIN, segments.view().sizeBytes() - active.size());
-    }
-
-    private long firstTimestamp(Segment segment, long nowMs) {
-        final byte[] header = new byte[BatchDescriptor.HEADER_LENGTH];
-        try (FileHandle file = context.files().fileSystem().open(segment.path(), OpenMode.READ)) {
-            if (file.read(ByteBuffer.wrap(header), 0) < header.length) {
-                return nowMs;
-            }
-        } catch (final IOException e) {
-            return nowMs;
-        }
-        final long timestamp = Buffers.wrap(header).getLong(BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
-        return timestamp < 0 ? nowMs : Math.min(nowMs, context.storeClock().timeOf(timestamp));
     }
 
     /**
@@ -414,8 +316,8 @@ public final class LogRetention {
         }
         synchronized (status.flushLock()) {
             final long offset = change.startOffset();
-            final boolean isInRange =
-                    offset > segments.startOffset() && offset <= segments.view().endOffset();
+            final boolean isInRange = offset > eviction.partitionStart()
+                    && offset <= segments.view().endOffset();
             if (!status.isUsable() || !change.isCurrent() || !isInRange) {
                 scheduled.compareAndSet(change, null);
                 return null;
@@ -425,6 +327,7 @@ public final class LogRetention {
             }
             flusher.forceUpTo(offset);
             try {
+                eviction.deleteBelow(offset);
                 segments.remote().deleteBelow(offset);
             } catch (final NoSpaceException e) {
                 return null;

@@ -6,7 +6,7 @@ import io.tidemark.log.segment.RetentionRules;
  * Selects the oldest segments to delete by age, size and log start offset. The decision is idempotent and independent
  * of rule order (KAFKA-12177). It never includes the active segment or an offset at or above the limit.
  *
- * <p>Age is monotonic time since this node stored the segment. Client timestamps are ignored, because wrong ones would
+ * <p>Age is monotonic time since the segment was first stored. Client timestamps are ignored, because wrong ones would
  * delete new records or retain old ones forever (KIP-937).
  */
 public final class RetentionPolicy {

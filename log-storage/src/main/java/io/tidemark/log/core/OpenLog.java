@@ -316,6 +316,7 @@ public final class OpenLog implements SizeLimit.Counted {
         try {
             retention.observe(nowMs);
             retention.markPause(nowMs);
+            retention.ages().maintain(nowMs);
             removal.resume();
             storedSettings.maintain(nowMs);
             if (archive != null) {
@@ -488,6 +489,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 appender.settle();
                 snapshots.writePending();
                 flusher.finish();
+                retention.ages().save();
                 cleaner.createCheckpoint();
                 cleaner.storeInheritedRemoval(true);
                 storedSettings.finish();

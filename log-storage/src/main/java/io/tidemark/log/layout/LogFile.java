@@ -42,6 +42,8 @@ public enum LogFile {
     /** The bytes of the last torn tail. */
     CUT("tidemark.cut", Place.LOG_DIRECTORY, Kind.DATA),
     REPLICA("tidemark.replica", Place.LOG_DIRECTORY, Kind.DERIVED),
+    AGES("tidemark.ages", Place.LOG_DIRECTORY, Kind.DERIVED),
+    EVICTED("tidemark.evicted", Place.LOG_DIRECTORY, Kind.DATA),
     GAPS("tidemark.gaps", Place.LOG_DIRECTORY, Kind.MARKER),
     IMPORTED("tidemark.imported", Place.LOG_DIRECTORY, Kind.MARKER),
     RECOVERED("tidemark.recovered", Place.LOG_DIRECTORY, Kind.MARKER),

@@ -85,6 +85,11 @@ public final class LogView {
         return segments[number];
     }
 
+    /** Returns where a segment ends, given where the active one does. */
+    public long endOf(int number, long endOffset) {
+        return number + 1 < segments.length ? segments[number + 1].baseOffset() : endOffset;
+    }
+
     public Segment active() {
         return segments[segments.length - 1];
     }

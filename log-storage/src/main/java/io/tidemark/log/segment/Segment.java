@@ -43,6 +43,7 @@ public final class Segment {
     private final SegmentFile file;
     private final SegmentIndexes indexes;
     private final VerifiedBytes verified;
+    private final SegmentAge age;
     /** Null if the file is mapped. */
     private final @Nullable SegmentSource source;
 
@@ -86,6 +87,7 @@ public final class Segment {
         this.size = size;
         this.indexes = new SegmentIndexes(this, directory, index, times);
         this.verified = new VerifiedBytes(size);
+        this.age = new SegmentAge(size);
         this.sealed = sealed;
         this.source = directory.cache().canMap() ? null : new SegmentSource(this, directory.fileSystem());
     }
@@ -108,6 +110,7 @@ public final class Segment {
             final OffsetIndex copy =
                     index().copyUpTo(position, directory.cache().memory());
             final Segment shorter = new Segment(directory, baseOffset, position, copy, null, false);
+            shorter.age.storedBy(position, age.lastMs(position));
             file.handOver(shorter.file, position);
             return shorter;
         } finally {
@@ -121,6 +124,10 @@ public final class Segment {
 
     public Path path() {
         return file.path();
+    }
+
+    public SegmentAge age() {
+        return age;
     }
 
     public VerifiedBytes verified() {

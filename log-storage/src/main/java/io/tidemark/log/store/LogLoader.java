@@ -6,6 +6,7 @@ import io.tidemark.log.OnCorruption;
 import io.tidemark.log.SalvageReport;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.AgesFile;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.SmallFile;
@@ -295,6 +296,12 @@ public final class LogLoader {
             found.closed().resetCompactionOfCopy(recovered.view().endOffset());
             owners.progress().load();
             final OpenLog log = new OpenLog(owners, recovered, use.isShared(), listener);
+            if (context.replicaLimits() != null) {
+                log.retention().eviction().load();
+                log.retention()
+                        .ages()
+                        .load(new AgesFile(logDir, storeMetadata.identity().directoryId()));
+            }
             if (logStart > log.view().endOffset()) {
                 // All records were deleted, and their offsets must not be reused (ST-05).
                 log.truncate(logStart, true, () -> {});

@@ -10,6 +10,7 @@ import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.Warnings;
+import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.SizeLimit;
@@ -218,7 +219,7 @@ public final class StoreRetention {
             final OpenLog log = logs.get(i);
             work += log.tryRoll(capped.get(i).rollsActive(), nowMs);
             if (capped.get(i).dropped() > 0) {
-                due.put(log, log.owners().segments().startChange(newStart(i, capped), truncations.getLong(i)));
+                prepareDeletion(log, newStart(i, decisions), newStart(i, capped), truncations.getLong(i));
             }
         }
         if (due.isEmpty()) {
@@ -231,6 +232,22 @@ public final class StoreRetention {
             offsets.raiseLogStartsLater(due.values());
         }
         return work + deleteDue();
+    }
+
+    /** A replica deletes more than its retention asks for only after it has stored that as an eviction. */
+    private void prepareDeletion(OpenLog log, long retainedFrom, long startOffset, long truncationsThen) {
+        final LogSegments segments = log.owners().segments();
+        final LogStartChange change = segments.startChange(startOffset, truncationsThen);
+        try {
+            if (startOffset > retainedFrom && log.owners().context().replicaLimits() != null) {
+                log.retention().eviction().evict(retainedFrom, change);
+            }
+            due.put(log, change);
+        } catch (final NoSpaceException e) {
+            due.put(log, segments.startChange(retainedFrom, truncationsThen));
+        } catch (final IOException e) {
+            onFailure(log, e);
+        }
     }
 
     private int deleteScheduled(List<OpenLog> changed, long nowMs) throws IOException {

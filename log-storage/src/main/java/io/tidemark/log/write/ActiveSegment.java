@@ -78,7 +78,7 @@ public final class ActiveSegment {
         return isGathering;
     }
 
-    void requestRoll() {
+    public void requestRoll() {
         rollRequested = true;
     }
 

@@ -1,0 +1,206 @@
+package io.tidemark.log;
+
+import static io.tidemark.log.TestBatches.append;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.watchdog.MemoryDisk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a replica knows of evictions and ages, also after a restart. */
+class ReplicaRetentionTest {
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final long LIMIT_BYTES = 4_000;
+    private static final long HOUR_MS = 3_600_000;
+
+    @TempDir(factory = MemoryDisk.class)
+    Path root;
+
+    private final TestTime time = new TestTime();
+    private final FaultyFileSystem fileSystem = new FaultyFileSystem();
+    private LogStore store;
+    private Log log;
+
+    private final class AllCommitted implements ReplicaLimits {
+        @Override
+        public long getAsLong() {
+            return log == null ? -1 : log.logEndOffset();
+        }
+
+        @Override
+        public long committedOffset() {
+            return getAsLong();
+        }
+
+        @Override
+        public void onPinned(long belowOffset, boolean isOverSizeLimit) {}
+
+        @Override
+        public boolean isNeededToDecide(RecordBatch batch) {
+            return false;
+        }
+
+        @Override
+        public boolean mustKeepFetching() {
+            return false;
+        }
+    }
+
+    private void open(String directory, long limitBytes) {
+        fileSystem.useClock(time.epochClock()::time);
+        final LogStoreConfig config = LogStoreConfig.builder()
+                .retentionInterval(Duration.ZERO)
+                .bytesMax(limitBytes)
+                .build();
+        store = LogStore.open(root.resolve(directory), config, fileSystem, time.epochClock(), time.nanoClock());
+        log = store.openReplica(
+                ORDERS,
+                new UUID(4, 2),
+                LogConfig.builder()
+                        .segmentBytes(1024)
+                        .batchBytesMax(1024)
+                        .retentionAge(Duration.ofHours(10))
+                        .build(),
+                new AllCommitted());
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    /** Each record fills a segment. */
+    private void fill(int epoch, int count) {
+        for (int i = 0; i < count; i++) {
+            append(log, epoch, "x".repeat(800));
+        }
+        pass(0);
+    }
+
+    private void pass(int hours) {
+        time.pass(Duration.ofHours(hours));
+        for (int i = 0; i < 3; i++) {
+            time.pass(Duration.ofMillis(200));
+            store.maintain();
+            log.doOwnerWork();
+        }
+    }
+
+    private void killAndOpenWithoutLimit() {
+        store.abandon();
+        open("a", LogConfig.UNLIMITED);
+    }
+
+    private long hoursAt(long offset) {
+        return log.replicaRetention().agesAt(offset).lastAgeMs() / HOUR_MS;
+    }
+
+    @Test
+    void shouldRememberAnEvictionUntilItsRecordsAreDeleted() {
+        open("a", LIMIT_BYTES);
+        fill(3, 6);
+        fill(4, 4);
+        killAndOpenWithoutLimit();
+        assertEquals(new Eviction(0, 6, 3, LIMIT_BYTES), log.replicaRetention().eviction());
+
+        log.scheduleDeleteBefore(2);
+        pass(0);
+        killAndOpenWithoutLimit();
+        assertEquals(2, log.replicaRetention().partitionStartOffset());
+
+        pass(11);
+        assertEquals(10, log.replicaRetention().partitionStartOffset());
+        assertNull(log.replicaRetention().eviction());
+    }
+
+    @Test
+    void shouldEvictNothingThatItCannotRecord() {
+        open("a", LIMIT_BYTES);
+        fileSystem.failAll(Call.WRITE, file -> file.toString().contains("evicted"), new NoSpaceException("injected"));
+        fill(0, 10);
+        assertEquals(0, log.logStartOffset());
+
+        fileSystem.heal();
+        pass(0);
+        assertEquals(6, log.logStartOffset());
+    }
+
+    @Test
+    void shouldCountAllAsEvictedIfTheFileIsCorrupt() throws IOException {
+        open("a", LIMIT_BYTES);
+        fill(0, 10);
+        Files.writeString(root.resolve("a/orders-0/tidemark.evicted"), "version=1");
+        killAndOpenWithoutLimit();
+
+        assertEquals(new Eviction(0, 6, -1, 0), log.replicaRetention().eviction());
+    }
+
+    @Test
+    void shouldKeepAgesAcrossATruncation() {
+        open("a", LogConfig.UNLIMITED);
+        fill(0, 3);
+        pass(9);
+        fill(0, 2);
+        log.truncateTo(4);
+        pass(0);
+        assertEquals(0, log.logStartOffset());
+
+        pass(2);
+        assertEquals(3, log.logStartOffset());
+    }
+
+    @Test
+    void shouldKeepALeadersAgesExceptForReplacedRecords() {
+        open("a", LogConfig.UNLIMITED);
+        fill(0, 4);
+        log.replicaRetention().adoptAge(4, 9 * HOUR_MS);
+        pass(0);
+        log.truncateTo(2);
+        fill(1, 2);
+        killAndOpenWithoutLimit();
+        assertEquals(List.of(9L, 0L), List.of(hoursAt(1), hoursAt(2)));
+
+        pass(2);
+        assertEquals(2, log.logStartOffset());
+    }
+
+    @Test
+    void shouldNotGiveALeadersAgeToLaterRecordsOfTheSegment() {
+        open("a", LogConfig.UNLIMITED);
+        append(log, 0, "old");
+        log.replicaRetention().adoptAge(1, 9 * HOUR_MS);
+        pass(0);
+        append(log, 0, "new");
+        assertEquals(0, hoursAt(0));
+
+        log.replicaRetention().adoptAge(1, 9 * HOUR_MS);
+        killAndOpenWithoutLimit();
+        pass(9);
+        assertEquals(0, log.logStartOffset());
+    }
+
+    @Test
+    void shouldIgnoreTheTimesOfAnotherDataDirectory() throws IOException {
+        open("b", LogConfig.UNLIMITED);
+        fill(0, 2);
+        store.close();
+        open("a", LogConfig.UNLIMITED);
+        pass(20);
+        fill(0, 2);
+        Files.copy(root.resolve("b/orders-0/tidemark.ages"), root.resolve("a/orders-0/tidemark.ages"));
+        killAndOpenWithoutLimit();
+
+        assertEquals(0, hoursAt(0));
+    }
+}
