@@ -306,7 +306,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.REPLICA_LAG_MAX_RECORDS.get(values.byName);
     }
 
-    /** Returns how many bytes per second this broker may send to replicas outside the ISR. */
+    /** Returns how many bytes per second this broker may send to replicas that are being added. */
     public long replicationThrottleBytes() {
         return BrokerSetting.REPLICATION_THROTTLE_BYTES.get(values.byName);
     }
@@ -737,7 +737,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets how many bytes per second this broker may send to replicas outside the ISR, unless {@code
+         * Sets how many bytes per second this broker may send to replicas that are being added, unless {@code
          * Admin.setReplicationThrottle} overrides it. 1 or more; default {@link Long#MAX_VALUE}, for no limit. Key:
          * {@code replication.throttle.bytes} (-1 for no limit).
          */

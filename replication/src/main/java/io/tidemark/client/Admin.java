@@ -207,8 +207,8 @@ public interface Admin {
     List<PartitionOutcome> cancelReassignments(List<String> topics);
 
     /**
-     * Limits the rate at which each broker sends records to replicas outside the ISR: reassignment targets and
-     * followers that are catching up. The limit overrides {@code replication.throttle.bytes}, survives restarts and
+     * Limits the rate at which each broker sends records to the replicas that a reassignment is adding. Other
+     * followers are never slowed. The limit overrides {@code replication.throttle.bytes}, survives restarts and
      * stays until it is cleared. Replicas cannot catch up unless it exceeds the rate at which their partitions grow.
      *
      * @param bytesPerSecond 1 or more; {@link Long#MAX_VALUE} for no limit

@@ -124,11 +124,11 @@ public final class CatchUp {
                         false,
                         "replicas are out of sync and have copied nothing for "
                                 + TimeUnit.NANOSECONDS.toSeconds(STALL_NS)
-                                + " s: " + describe(image, awaited) + "; check this broker's log and disk, its"
-                                + " connections to the leaders and the replication throttle, or reassign the replicas");
+                                + " s: " + describe(image, awaited) + "; check this broker's log and disk, and"
+                                + " its connections to the leaders, or reassign the replicas");
     }
 
-    /** Progress counts for all replicas together, because a throttle can keep one of them waiting for the others. */
+    /** Progress counts for all replicas together, because one of them may have to wait for the others. */
     private void sample(List<PartitionId> online, long nowNs) {
         if (online.size() != behind.size()) {
             advancedNs = nowNs;

@@ -570,7 +570,9 @@ public final class ConsumeService {
     }
 
     private void replyOutOfRange(ParkedConsume consume, Requester requester, ServedPartition partition) {
-        ErrorCode code = partition.leader() == null ? ErrorCode.NOT_LEADER : ErrorCode.OFFSET_OUT_OF_RANGE;
+        ErrorCode code = partition.leader() == null || EvictedRecords.mayYield(partition)
+                ? ErrorCode.NOT_LEADER
+                : ErrorCode.OFFSET_OUT_OF_RANGE;
         replyEmpty(consume, requester, partition, code);
     }
 

@@ -16,6 +16,7 @@ final class FetchEntry {
     final FetchSession session;
     final PartitionId id;
     final ColdRead cold = new ColdRead();
+    final AgeReports ages = new AgeReports();
     /** Null if this broker does not host the partition. */
     @Nullable
     ServedPartition partition;
@@ -24,6 +25,11 @@ final class FetchEntry {
     long fetchOffset;
     int lastFetchedEpoch;
     long cleanedOffset;
+    long logStartOffset;
+
+    /** The size limit of the follower. Negative before schema version 4. */
+    long limitBytes;
+
     ReplicaStorage storage = ReplicaStorage.WRITABLE;
     boolean armed;
 
@@ -79,7 +85,14 @@ final class FetchEntry {
             // The fetch does not acknowledge a reply, so the follower may be waiting for a confirmation (R23).
             knownHighWatermark = -1;
         }
+        if (listed.leaderEpoch() != leaderEpoch) {
+            ages.restart();
+        } else if (listed.fetchOffset() == fetchOffset) {
+            ages.repeatLast();
+        }
         hasReaders = listed.hasReaders() == 1;
+        logStartOffset = listed.logStartOffset();
+        limitBytes = listed.limitBytes();
         leaderEpoch = listed.leaderEpoch();
         fetchOffset = listed.fetchOffset();
         lastFetchedEpoch = listed.lastFetchedEpoch();
@@ -100,6 +113,17 @@ final class FetchEntry {
     boolean isCatchingUp() {
         PartitionLeader leader = partition == null ? null : partition.leader();
         return leader != null && leader.isCatchingUp(session.broker, fetchOffset);
+    }
+
+    /** Returns whether a reassignment is adding the replica, and it is still catching up. */
+    boolean isBeingAdded() {
+        PartitionLeader leader = partition == null ? null : partition.leader();
+        return leader != null && isCatchingUp() && leader.state().adding().contains(session.broker);
+    }
+
+    /** Returns whether the result makes the follower discard its whole log. */
+    boolean discardsLog() {
+        return code == ErrorCode.OFFSET_OUT_OF_RANGE || (code == ErrorCode.DIVERGED && divergingEpoch < 0);
     }
 
     void setResult(ErrorCode newCode) {

@@ -2,6 +2,7 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.EpochEnd;
+import io.tidemark.log.Eviction;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
@@ -19,6 +20,7 @@ import io.tidemark.wire.sbe.FetchRequestDecoder;
 import java.util.ArrayList;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The leader side of replication. Keeps an incremental fetch session per follower connection. Each fetch is checked for
@@ -33,7 +35,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * the next reply. A new request replaces a parked one, which gets no reply.
  */
 public final class FetchService {
-    public static final int REPLY_PARTITIONS_MAX = 1024;
+    /** Keeps the header of a reply within the 128 KiB that a follower's buffer has for it. */
+    public static final int REPLY_PARTITIONS_MAX = 896;
 
     public static final int WAIT_MAX_MS = 60_000;
 
@@ -170,7 +173,7 @@ public final class FetchService {
         boolean paused = false;
         for (int i = 0; i < partition.entries.size(); i++) {
             FetchEntry entry = partition.entries.get(i);
-            if (entry.code == ErrorCode.NONE && !entry.stalled && !(throttle.isLimited() && entry.isCatchingUp())) {
+            if (entry.code == ErrorCode.NONE && !entry.stalled && !(throttle.isLimited() && entry.isBeingAdded())) {
                 paused |= entry.session.window.onAppended(entry, bytes, producer, nowNs);
             }
         }
@@ -261,7 +264,7 @@ public final class FetchService {
             faults.onUnknownEpoch(partition.id, entry.leaderEpoch);
         }
         if (code == ErrorCode.DIVERGED && partition != null) {
-            entry.setDiverged(partition.log.endOffsetForEpoch(entry.lastFetchedEpoch));
+            entry.setDiverged(EvictedRecords.endOffsetForEpoch(partition.log, entry.lastFetchedEpoch));
         } else {
             entry.setResult(code);
         }
@@ -278,7 +281,7 @@ public final class FetchService {
         PartitionLeader leader = partition.leader();
         if (leader != null
                 && (leader.highWatermark() != entry.sentHighWatermark
-                        || partition.log.logStartOffset() != entry.sentLogStartOffset)) {
+                        || partition.partitionStartOffset() != entry.sentLogStartOffset)) {
             entry.session.queueOffsetUpdate(entry);
         }
     }
@@ -333,7 +336,7 @@ public final class FetchService {
         // Fast path: the latest epoch ends at the log end, so no epoch lookup is needed.
         boolean diverges = last == log.latestEpoch()
                 ? PartitionLeader.diverges(last, entry.fetchOffset, last, log.logEndOffset())
-                : diverges(entry, log.endOffsetForEpoch(last));
+                : diverges(entry, EvictedRecords.endOffsetForEpoch(log, last));
         return diverges ? ErrorCode.DIVERGED : ErrorCode.NONE;
     }
 
@@ -377,6 +380,8 @@ public final class FetchService {
         if (session.schedule != schedule) {
             session.schedule = schedule;
             session.throttledUntilNs = nowNs;
+            // Producers must not keep waiting for a replica that the new rate slows.
+            session.window.clearCatchUp();
         }
         if (session.throttledFirst) {
             chooseThrottled(session, schedule, nowNs);
@@ -384,7 +389,7 @@ public final class FetchService {
         while (!session.ready.isEmpty() && hasRoom(session.maxBytes)) {
             FetchEntry entry = session.ready.removeFirst();
             entry.ready = false;
-            if (entry.armed && entry.code == ErrorCode.NONE && throttle.isLimited() && entry.isCatchingUp()) {
+            if (entry.armed && entry.code == ErrorCode.NONE && throttle.isLimited() && entry.isBeingAdded()) {
                 session.throttle(entry);
             } else if (!add(entry, session.maxBytes, nowNs)) {
                 entry.ready = true;
@@ -514,7 +519,8 @@ public final class FetchService {
                 PartitionLeader leader = partition.leader();
                 if (leader != null
                         && (leader.highWatermark() != entry.sentHighWatermark
-                                || partition.log.logStartOffset() != entry.sentLogStartOffset
+                                || partition.partitionStartOffset() != entry.sentLogStartOffset
+                                || entry.ages.isPending()
                                 || partition.compaction().tombstoneLimit() != entry.sentTombstoneLimit)) {
                     chosen[chosenCount++] = entry;
                 }
@@ -527,12 +533,20 @@ public final class FetchService {
         FetchReplyEncoder reply = writer.fetchReply();
         reply.correlationId(session.correlationId).code(ErrorCode.NONE.code());
         FetchReplyEncoder.PartitionsEncoder group = reply.partitionsCount(chosenCount);
+        int slice = 0;
         for (int i = 0; i < chosenCount; i++) {
             FetchEntry entry = chosen[i];
             ServedPartition partition = entry.partition;
             PartitionLeader leader = partition == null ? null : partition.leader();
             long highWatermark = leader == null ? -1 : leader.highWatermark();
+            // Read first, so that the guard and the reply know of any eviction that has raised it.
             long logStartOffset = partition == null ? -1 : partition.log.logStartOffset();
+            long partitionStart = partition == null ? -1 : partition.partitionStartOffset();
+            Eviction eviction =
+                    partition == null ? null : partition.log.replicaRetention().eviction();
+            if (partition != null && entry.discardsLog()) {
+                entry.code = EvictedRecords.guardRestart(partition, entry, entry.code);
+            }
             entry.sentTombstoneLimit =
                     partition == null ? 0 : partition.compaction().tombstoneLimit();
             UUID topicId = entry.id.topicId();
@@ -545,18 +559,36 @@ public final class FetchService {
                     .divergingEpoch(entry.divergingEpoch)
                     .divergingEndOffset(entry.divergingEndOffset)
                     .highWatermark(highWatermark)
-                    .logStartOffset(logStartOffset)
+                    .logStartOffset(entry.code == ErrorCode.NONE ? partitionStart : logStartOffset)
+                    .partitionStartOffset(partitionStart)
+                    .evictionLimitBytes(eviction == null ? 0 : eviction.limitBytes())
                     .tombstoneLimit(entry.sentTombstoneLimit)
                     .removedBelow(partition == null ? 0 : partition.log.tombstonesRemovedBelow())
                     .payloadLength(entry.payloadLength);
             entry.sentHighWatermark = highWatermark;
             entry.knownHighWatermark = highWatermark;
-            entry.sentLogStartOffset = logStartOffset;
+            entry.sentLogStartOffset = partitionStart;
+            encodeAges(group, entry, entry.payloadLength > 0 ? slices[slice++] : null);
             if (entry.payloadLength > 0) {
                 entry.sentDataAt = entry.fetchOffset;
             }
         }
         return reply;
+    }
+
+    private static void encodeAges(
+            FetchReplyEncoder.PartitionsEncoder reply, FetchEntry entry, @Nullable LogSlice batches) {
+        AgeReports.encodeNone(reply);
+        ServedPartition partition = entry.partition;
+        if (partition == null || entry.code != ErrorCode.NONE) {
+            return;
+        }
+        if (batches != null && entry.isCatchingUp()) {
+            AgeReports.encodeCopied(reply, partition.log, entry.fetchOffset, batches);
+        } else if (entry.ages.isPending()) {
+            entry.ages.encodeNext(reply, partition.log);
+            entry.session.queueOffsetUpdate(entry);
+        }
     }
 
     private void replyError(FetchSession session, ErrorCode code) {

@@ -78,7 +78,6 @@ public final class FetchSession {
         }
         // The operator has chosen to slow this replica, so producers do not wait for it.
         window.remove(entry);
-        window.clearCatchUp();
     }
 
     long payloadMax() {

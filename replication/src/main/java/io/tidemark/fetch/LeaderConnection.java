@@ -1,6 +1,7 @@
 package io.tidemark.fetch;
 
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.Eviction;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
@@ -435,17 +436,28 @@ final class LeaderConnection implements ConnectionHandler {
         boolean ok;
         if (code == ErrorCode.NONE && p.payloadLength() == 0) {
             sink.onOffsetUpdate(partition, p.highWatermark(), p.logStartOffset());
+            onPrefixConfirmed(partition, p);
             return;
         } else if (code == ErrorCode.NONE && partition.requestedOffset != partition.log.logEndOffset()) {
             // The log end changed since the request, so fetch again. Offsets may have gaps, so the log itself could not
             // detect missing records.
             ok = true;
         } else if (code == ErrorCode.NONE) {
+            if (p.firstAgeMs() > 0) {
+                partition.log.replicaRetention().beginSegment();
+            }
             ok = sink.onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
+            onPrefixConfirmed(partition, p);
         } else if (code == ErrorCode.DIVERGED) {
             ok = diverged(partition, p);
         } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
-            ok = sink.onOutOfRange(partition, p.logStartOffset());
+            Eviction eviction = evictionIn(p);
+            ok = sink.onOutOfRange(partition, eviction);
+            partition.isNewCopy = ok && eviction.fromOffset() < eviction.toOffset();
+        } else if (code == ErrorCode.OFFSET_NOT_AVAILABLE && partition.reportedEpoch != partition.leaderEpoch) {
+            partition.reportedEpoch = partition.leaderEpoch;
+            sink.onBehindEviction(partition, evictionIn(p));
+            ok = false;
         } else {
             ok = false;
         }
@@ -456,6 +468,23 @@ final class LeaderConnection implements ConnectionHandler {
                 fetcher.backOff(partition, sink.nowNs());
             }
         }
+    }
+
+    /** Ages are negative in the reply of a leader before schema version 4. */
+    private static void onPrefixConfirmed(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
+        if (p.ageMs() > 0) {
+            partition.log.replicaRetention().adoptAge(p.agedBelow(), p.ageMs());
+        }
+        if (p.firstAgeMs() > 0) {
+            partition.log.replicaRetention().adoptFirstAge(p.firstAgeMs());
+        }
+        partition.isNewCopy &= partition.log.logEndOffset() < p.highWatermark();
+    }
+
+    /** The range is empty if the leader has evicted nothing, or is too old to tell. */
+    private static Eviction evictionIn(FetchReplyDecoder.PartitionsDecoder p) {
+        long fromOffset = p.partitionStartOffset() < 0 ? p.logStartOffset() : p.partitionStartOffset();
+        return new Eviction(fromOffset, p.logStartOffset(), EpochHistory.NO_EPOCH, Math.max(0, p.evictionLimitBytes()));
     }
 
     /** Returns false if nothing was truncated, because an immediate retry would get the same reply. */
@@ -555,6 +584,11 @@ final class LeaderConnection implements ConnectionHandler {
                 .fetchOffset(partition.requestedOffset)
                 .flushedOffset(partition.log.flushedOffset())
                 .cleanedOffset(partition.reportedCleanedOffset)
+                .logStartOffset(partition.log.logStartOffset())
+                .limitBytes(
+                        partition.isNewCopy
+                                ? 0
+                                : partition.log.replicaRetention().limitBytes())
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
                 .hasReaders((short) (partition.reads().onFetch(nowNs) ? 1 : 0))
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);

@@ -1,5 +1,6 @@
 package io.tidemark.fetch;
 
+import io.tidemark.log.Eviction;
 import org.agrona.DirectBuffer;
 
 /**
@@ -24,8 +25,11 @@ public interface ReplicaSink {
      */
     boolean onDiverged(FollowedPartition partition, int epoch, long endOffset);
 
-    /** Restarts the log at the leader's log start offset, and returns whether it did. */
-    boolean onOutOfRange(FollowedPartition partition, long leaderLogStartOffset);
+    /** Restarts the log at the leader's log start, where its eviction ends, and returns whether it did. */
+    boolean onOutOfRange(FollowedPartition partition, Eviction ofLeader);
+
+    /** Called when the log could continue only by discarding records that the leader has evicted (R36). */
+    void onBehindEviction(FollowedPartition partition, Eviction ofLeader);
 
     /** Receives the leader's offsets from a reply without data. */
     void onOffsetUpdate(FollowedPartition partition, long highWatermark, long logStartOffset);

@@ -4,8 +4,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the rate at which a broker sends records to replicas outside the ISR. The conductor sets the rate, and all
- * lanes share it without locks.
+ * Limits the rate at which a broker sends records to replicas that are being added. The conductor sets the rate, and
+ * all lanes share it without locks.
  *
  * <p>A fetch session sends a chunk, reserves the time that it takes at this rate after all earlier reservations, and
  * waits until its own has ended. Sessions therefore take turns, and a batch of any size makes progress.

@@ -93,6 +93,11 @@ public final class ServedPartition {
         return log.logEndOffset() != openedEndOffset;
     }
 
+    /** Returns the offset below which followers delete. It leaves out what only a size limit has evicted (R36). */
+    public long partitionStartOffset() {
+        return log.replicaRetention().partitionStartOffset();
+    }
+
     /** A follower hides what its leader has deleted. */
     long logStartForClients() {
         return Math.max(
@@ -193,8 +198,15 @@ public final class ServedPartition {
         return lowest;
     }
 
-    /** Returns 0 unless the follower's newest session has a valid fetch of this epoch. Older ones may linger. */
+    /** Returns 0 unless the follower has a valid fetch of this epoch. */
     private long cleanedBy(int broker) {
+        FetchEntry fetch = newestFetchOf(broker);
+        return fetch == null || fetch.code != ErrorCode.NONE ? 0 : fetch.cleanedOffset;
+    }
+
+    /** Returns the fetch of this epoch from the follower's newest session, or null. Older sessions may linger. */
+    @Nullable
+    FetchEntry newestFetchOf(int broker) {
         FetchEntry newest = null;
         for (int i = 0; i < entries.size(); i++) {
             FetchEntry entry = entries.get(i);
@@ -204,6 +216,6 @@ public final class ServedPartition {
                 newest = entry;
             }
         }
-        return newest == null || newest.code != ErrorCode.NONE ? 0 : newest.cleanedOffset;
+        return newest;
     }
 }

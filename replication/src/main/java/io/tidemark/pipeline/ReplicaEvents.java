@@ -2,6 +2,8 @@ package io.tidemark.pipeline;
 
 import io.tidemark.fetch.FollowedPartition;
 import io.tidemark.fetch.ReplicaSink;
+import io.tidemark.log.Eviction;
+import io.tidemark.log.Log;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.event.EventType;
 import io.tidemark.pipeline.event.ReplicationEvent;
@@ -58,13 +60,30 @@ final class ReplicaEvents implements ReplicaSink {
     }
 
     @Override
-    public boolean onOutOfRange(FollowedPartition partition, long leaderLogStartOffset) {
+    public boolean onOutOfRange(FollowedPartition partition, Eviction ofLeader) {
         if (!mayTruncate()) {
             return false;
         }
         ReplicationEvent event = replicaSlot(EventType.REPLICA_RESTART, partition);
-        event.fetchReply.fillRestart(leaderLogStartOffset);
+        event.fetchReply.fillRestart(ofLeader);
         return runReplica(event);
+    }
+
+    @Override
+    public void onBehindEviction(FollowedPartition followed, Eviction ofLeader) {
+        Log log = ((LanePartition) followed.owner()).log;
+        LOG.error(
+                "Replica stays out of the ISR to keep records that its leader has deleted for a lower data.bytes.max,"
+                        + " because that leader also lacks the records after them: partition={}, logEndOffset={},"
+                        + " leaderLogStartOffset={}, leaderLimitBytes={}; start a broker that has all records, or give"
+                        + " up the older ones with 'tidemark topic delete-records {} --partition {} --before {}'",
+                log.partition(),
+                log.logEndOffset(),
+                ofLeader.toOffset(),
+                ofLeader.limitBytes(),
+                log.partition().topic(),
+                log.partition().partition(),
+                ofLeader.toOffset());
     }
 
     @Override

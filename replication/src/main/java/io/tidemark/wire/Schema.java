@@ -160,7 +160,9 @@ public final class Schema {
                                 .since(1)
                                 .fields(9)
                                 .since(2)
-                                .fields(1))
+                                .fields(1)
+                                .since(4)
+                                .fields(16))
                         .group(shape("forgotten", 20).since(1).fields(1))
                         .since(2)
                         .group(shape("confirmed", 28)));
@@ -171,7 +173,9 @@ public final class Schema {
                                 .since(1)
                                 .fields(8)
                                 .since(3)
-                                .fields(8))
+                                .fields(8)
+                                .since(4)
+                                .fields(40))
                         .since(2)
                         .group(shape("rounds", 32)));
     }

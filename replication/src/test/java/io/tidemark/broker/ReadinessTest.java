@@ -11,23 +11,30 @@ import io.tidemark.client.Producer;
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.fixture.LinkProxy;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.transport.http.HttpAddress;
 import io.tidemark.transport.http.RawHttp;
+import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.GroupsTopic;
+import io.tidemark.wire.Role;
+import io.tidemark.wire.sbe.HelloDecoder;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,9 +44,33 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The health and readiness of real brokers, over HTTP and in Java. */
 final class ReadinessTest {
     private static final String ANY_PORT = "127.0.0.1:0";
+    private static final int ROLE_INDEX =
+            FrameDescriptor.HEADER_OFFSET + FrameDescriptor.HEADER_LENGTH_MIN + HelloDecoder.roleEncodingOffset();
 
     @TempDir
     Path root;
+
+    private final List<LinkProxy> proxies = new ArrayList<>();
+    private volatile boolean areFetchesHeld;
+
+    @AfterEach
+    void closeProxies() {
+        proxies.forEach(LinkProxy::close);
+    }
+
+    /** Starts a broker behind a proxy that can hold the requests of its followers. */
+    private Broker startHoldable(Cluster cluster, int id) {
+        int port = FreePorts.next();
+        LinkProxy proxy = new LinkProxy(
+                FreePorts.next(),
+                port,
+                ROLE_INDEX + 1,
+                hello -> new LinkProxy.Link(
+                        () -> !areFetchesHeld || hello[ROLE_INDEX] != Role.FOLLOWER.code(), () -> true));
+        proxies.add(proxy);
+        proxy.listen();
+        return cluster.start(id, config -> config.port(port).advertisedPort(proxy.port()));
+    }
 
     @Test
     void shouldBeReadyFromTheStartUntilTheCloseBegins() {
@@ -66,8 +97,9 @@ final class ReadinessTest {
     @Tag("slow")
     void shouldBeReadyOnlyWhenTheNextBrokerMayStop(String how) throws IOException {
         try (Cluster cluster = new Cluster(root)) {
-            cluster.startAll(3);
-            Client client = cluster.broker(1).client();
+            Client client = startHoldable(cluster, 1).client();
+            cluster.start(2);
+            cluster.start(3);
             create(cluster, client, "t", 2, List.of(1, 2, 3));
             client.admin().alterConsumerGroupOffsets("g", Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(0)));
             if (how.equals("crashed")) {
@@ -80,12 +112,12 @@ final class ReadinessTest {
                 Files.move(cluster.directory(3), root.resolve("lost"));
             }
             Producer producer = client.producer();
-            writeBacklog(client, producer);
+            writeBacklog(producer);
 
             Broker restarted = cluster.start(3, config -> config.httpListen(ANY_PORT));
             assertProbes(restarted, "200 RUNNING", "503 CATCHING_UP");
             Cluster.await("the reason", () -> restarted.health().reason().contains("t-0"));
-            client.admin().clearReplicationThrottle();
+            areFetchesHeld = false;
             awaitReady(restarted);
 
             for (String topic : List.of("t", GroupsTopic.NAME)) {
@@ -109,11 +141,11 @@ final class ReadinessTest {
             create(cluster, client, "t", 1, List.of(3, 2, 1));
             create(cluster, client, "u", 1, List.of(1));
             List.of(1, 2).forEach(cluster::close);
-            writeBacklog(client, client.producer());
+            writeBacklog(client.producer());
             cluster.close(3);
 
             for (int id = 1; id <= 3; id++) {
-                awaitReady(cluster.start(id));
+                awaitReady(id == 3 ? startHoldable(cluster, id) : cluster.start(id));
                 if (id < 3) {
                     String reason = cluster.broker(id).health().reason();
                     assertTrue(reason.endsWith("skipped as offline: count=1, partitions=[t-0]"), reason);
@@ -121,7 +153,7 @@ final class ReadinessTest {
             }
             Cluster.await(
                     "a follower to copy t", () -> !cluster.broker(1).health().isReady());
-            cluster.broker(3).client().admin().clearReplicationThrottle();
+            areFetchesHeld = false;
             cluster.running().forEach(ReadinessTest::awaitReady);
             assertEquals(3, cluster.state("t", 0).isr().size());
         }
@@ -176,12 +208,12 @@ final class ReadinessTest {
         cluster.awaitSettled(topic);
     }
 
-    /** No replica copies these records until the throttle is cleared. */
-    private static void writeBacklog(Client client, Producer producer) {
+    /** No replica copies these records until the fetches are released. */
+    private void writeBacklog(Producer producer) {
         for (int i = 0; i < 20; i++) {
             producer.send("t", null, new byte[500_000]).join();
         }
-        client.admin().setReplicationThrottle(1);
+        areFetchesHeld = true;
     }
 
     private static void awaitReady(Broker broker) {

@@ -169,11 +169,20 @@ class LaneFlowControlTest extends LaneFixture {
         }
     }
 
+    /** Turns both followers into the targets of a reassignment. */
+    private void addAgain(PartitionId pid) {
+        PartitionState state = cluster.state(pid);
+        cluster.publish(pid, state.withReplicas(List.of(1), List.of(1, 2, 3), state.leader()));
+        cluster.run();
+    }
+
     @Test
     void shouldShareTheThrottleAmongFollowersAndPartitions() {
         PartitionId second = cluster.create(1, 2, 1, 2, 3);
         PartitionId first = three();
         leaveBehind(200, first, second);
+        addAgain(first);
+        addAgain(second);
         throttle(20 * BATCH_BYTES);
         freeze(2, false);
         freeze(3, false);
@@ -184,17 +193,20 @@ class LaneFlowControlTest extends LaneFixture {
     }
 
     @Test
-    void shouldThrottleOnlyOutsideTheIsrAndApplyANewRate() {
+    void shouldThrottleOnlyAddedReplicasAndApplyANewRate() {
         PartitionId inSync = cluster.create(1, 2, 1, 2, 3);
         PartitionId behind = three();
-        leaveBehind(100, behind);
+        PartitionId rejoining = cluster.create(2, 2, 1, 2, 3);
+        leaveBehind(100, behind, rejoining);
+        addAgain(behind);
         throttle(1);
         freeze(2, false);
         freeze(3, false);
         cluster.advanceMs(1000);
         produce(behind, LEADER, 100);
         produce(inSync, ALL, 100);
-        assertEquals(300, client.replies.size());
+        assertEquals(400, client.replies.size());
+        assertEquals(3, cluster.state(rejoining).isr().size());
         assertEquals(100, end(3, inSync));
         assertTrue(end(3, behind) <= FETCH_BATCHES + 1);
 

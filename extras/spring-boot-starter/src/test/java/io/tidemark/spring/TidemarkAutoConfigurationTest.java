@@ -19,6 +19,7 @@ import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
+import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.local.LocalStore;
@@ -235,9 +236,10 @@ final class TidemarkAutoConfigurationTest {
     @Tag("slow")
     void shouldRefuseTrafficUntilTheBrokerHasCaughtUp() {
         try (LocalStore store = LocalStore.create();
-                Broker leader = start(1, store);
+                Coordination ofLeader = store.connect(CoordinationConfig.defaults());
+                Broker leader = start(1, ofLeader);
                 Client client = leader.client()) {
-            try (Broker follower = start(2, store)) {
+            try (Broker follower = start(2, store.connect(CoordinationConfig.defaults()))) {
                 client.admin()
                         .createTopic(NewTopic.builder("t")
                                 .assignment(List.of(List.of(leader.brokerId(), follower.brokerId())))
@@ -248,31 +250,33 @@ final class TidemarkAutoConfigurationTest {
             for (int i = 0; i < 20; i++) {
                 producer.send("t", null, new byte[500_000]).join();
             }
-            client.admin().setReplicationThrottle(1);
+            // The leader adds a follower to the ISR only after it has seen its registration.
+            store.faults().holdDeliveries(ofLeader);
 
-            runner.withBean(Broker.class, () -> start(2, store)).run(context -> {
-                AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
-                AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
-                assertFalse(isAccepting(context));
-                assertEquals("UP", health(context));
-                assertEquals(
-                        LivenessState.CORRECT,
-                        context.getBean(ApplicationAvailability.class).getLivenessState());
+            runner.withBean(Broker.class, () -> start(2, store.connect(CoordinationConfig.defaults())))
+                    .run(context -> {
+                        AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
+                        AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+                        assertFalse(isAccepting(context));
+                        assertEquals("UP", health(context));
+                        assertEquals(
+                                LivenessState.CORRECT,
+                                context.getBean(ApplicationAvailability.class).getLivenessState());
 
-                client.admin().clearReplicationThrottle();
-                TestDeadline.await("readiness", () -> isAccepting(context));
-                AvailabilityChangeEvent.publish(context, ReadinessState.REFUSING_TRAFFIC);
-                assertFalse(isAccepting(context));
-            });
+                        store.faults().releaseDeliveries(ofLeader);
+                        TestDeadline.await("readiness", () -> isAccepting(context));
+                        AvailabilityChangeEvent.publish(context, ReadinessState.REFUSING_TRAFFIC);
+                        assertFalse(isAccepting(context));
+                    });
         }
     }
 
-    private Broker start(int id, LocalStore store) {
+    private Broker start(int id, Coordination coordination) {
         return Broker.start(
                 config().brokerId(id)
                         .dataDirectory(directory.resolve("broker-" + id))
                         .build(),
-                store.connect(CoordinationConfig.defaults()));
+                coordination);
     }
 
     @Test

@@ -140,9 +140,13 @@ final class FollowerAppends {
             event.fail(ErrorCode.OFFSET_OUT_OF_RANGE, null);
             return;
         }
+        LongConsumer restart = offset -> {
+            partition.log.replicaRetention().inheritEviction(event.fetchReply.eviction());
+            partition.log.truncateFullyAndStartAt(offset);
+        };
         faults.touch(partition);
         try {
-            if (truncate(event, partition, leaderStart, partition.log::truncateFullyAndStartAt)) {
+            if (truncate(event, partition, leaderStart, restart)) {
                 partition.handle.producers().clear();
             }
         } catch (StorageException e) {

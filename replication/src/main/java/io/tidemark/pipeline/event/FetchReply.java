@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.event;
 
+import io.tidemark.log.Eviction;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,7 @@ public final class FetchReply {
     private long logStartOffset;
     private int divergingEpoch;
     private long divergingEndOffset;
+    private @Nullable Eviction eviction;
 
     /** For REPLICA_DATA. */
     public void fillData(DirectBuffer batches, int at, int bytes, long leaderHighWatermark, long leaderLogStart) {
@@ -35,12 +37,14 @@ public final class FetchReply {
     }
 
     /** For REPLICA_RESTART. */
-    public void fillRestart(long leaderLogStart) {
-        logStartOffset = leaderLogStart;
+    public void fillRestart(Eviction ofLeader) {
+        eviction = ofLeader;
+        logStartOffset = ofLeader.toOffset();
     }
 
     void clear() {
         buffer = null;
+        eviction = null;
         index = 0;
         length = 0;
         fillOffsets(0, 0);
@@ -76,5 +80,10 @@ public final class FetchReply {
     /** Returns where that epoch ends in the leader's log. */
     public long divergingEndOffset() {
         return divergingEndOffset;
+    }
+
+    /** Returns what the leader lacks only because of a size limit. The range may be empty. */
+    public Eviction eviction() {
+        return Objects.requireNonNull(eviction);
     }
 }

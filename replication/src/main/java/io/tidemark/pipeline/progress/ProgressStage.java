@@ -1,6 +1,7 @@
 package io.tidemark.pipeline.progress;
 
 import io.tidemark.fetch.ConsumeService;
+import io.tidemark.fetch.EvictedRecords;
 import io.tidemark.fetch.FetchService;
 import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.FollowerFetcher;
@@ -152,6 +153,7 @@ public final class ProgressStage {
                 PartitionLeader leader = leading.get(i).progress.leader();
                 if (leader != null) {
                     leader.tick(nowNs);
+                    EvictedRecords.yieldLeadership(leading.get(i).served, nowNs);
                     if (leading.get(i).served.advanceTombstoneLimit(leader.state())) {
                         fetches.onOffsetUpdate(leading.get(i).served);
                     }
@@ -221,6 +223,8 @@ public final class ProgressStage {
         PartitionLeader leader = partition.progress.leader();
         int epoch = partition.progress.leaderEpoch();
         int requested = event.offsets.leaderEpoch();
+        // Read before the check for an eviction, which could otherwise raise it in between.
+        long logStartOffset = partition.log.logStartOffset();
         if (requested != ANY_EPOCH && requested > epoch) {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (leader == null) {
@@ -228,10 +232,11 @@ public final class ProgressStage {
         } else if (requested != ANY_EPOCH && requested < epoch) {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (leader.endOffsetForClients() == PartitionLeader.NO_OFFSET
+                || EvictedRecords.mayYield(partition.served)
                 || context.lease().isLapsed(partition.append.self().incarnation())) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else {
-            event.offsetsResult.accepted(partition.log.logStartOffset(), leader.endOffsetForClients(), epoch);
+            event.offsetsResult.accepted(logStartOffset, leader.endOffsetForClients(), epoch);
             offsetLookup.find(event, partition, leader.state());
         }
     }

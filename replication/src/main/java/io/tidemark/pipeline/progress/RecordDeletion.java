@@ -23,7 +23,7 @@ final class RecordDeletion {
             return;
         }
         // Read first, so that followers are told of any log start that the client sees.
-        event.offsetsResult.startsAt(partition.log.logStartOffset());
+        event.offsetsResult.startsAt(partition.served.partitionStartOffset());
         long requested = event.offsets.deleteBefore();
         if (event.hasFailed() || requested == 0) {
             return;
@@ -33,7 +33,9 @@ final class RecordDeletion {
             event.fail(ErrorCode.NOT_LEADER, null);
             return;
         }
-        long end = leader.endOffsetForClients();
+        // Evicted records were committed. A replica that the ISR needs may be waiting for their deletion (R36).
+        long logStart = partition.log.logStartOffset();
+        long end = requested > 0 && requested <= logStart ? logStart : leader.endOffsetForClients();
         if (end == PartitionLeader.NO_OFFSET) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else if (requested < HIGH_WATERMARK || requested > end) {
@@ -49,7 +51,7 @@ final class RecordDeletion {
     }
 
     static void follow(LanePartition partition, long leaderLogStartOffset) {
-        if (leaderLogStartOffset > partition.log.logStartOffset()) {
+        if (leaderLogStartOffset > partition.served.partitionStartOffset()) {
             long offset = Math.min(leaderLogStartOffset, partition.log.logEndOffset());
             partition.handle.gauge().deletingBefore(offset);
             partition.log.scheduleDeleteBefore(offset);

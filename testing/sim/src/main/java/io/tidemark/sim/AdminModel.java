@@ -243,7 +243,9 @@ final class AdminModel {
                 return "the partition has not grown: partition=" + i + ", " + record;
             }
             SimBroker preferred = cluster.broker(record.assignment().get(0));
+            boolean mayHaveYielded = name.equals(RetentionWorkload.TOPIC);
             if (isTrusted(cluster, preferred)
+                    && !mayHaveYielded
                     && record.leader().broker() != preferred.id
                     && isOutOfBalance(preferred.id)) {
                 return "the preferred leader does not lead: partition=" + i + ", " + record;

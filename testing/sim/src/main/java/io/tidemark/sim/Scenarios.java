@@ -36,6 +36,7 @@ final class Scenarios {
             OutageScenarios.class,
             PowerScenarios.class,
             RestoreScenarios.class,
+            RetentionScenarios.class,
             SilenceScenarios.class,
             SnapshotScenarios.class,
             StallScenarios.class,

@@ -337,6 +337,7 @@ final class SimBroker {
                 .host(machine.host)
                 .port(port)
                 .rack(rack)
+                .dataBytesMax(cluster.sizeLimits.getOrDefault(id, Long.MAX_VALUE))
                 .replicaLagMaxRecords(parameters.lagRecords() == 0 ? Long.MAX_VALUE : parameters.lagRecords())
                 .lanes(1 + (id + starts) % parameters.lanes())
                 .sessionTtl(parameters.sessionTtl())

@@ -4,6 +4,8 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.log.io.FileSystem;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
@@ -41,6 +43,9 @@ final class SimCluster implements AutoCloseable {
     boolean expiresIds;
     /** Whether brokers that start later keep only one idle transactional id per coordinator on the heap. */
     boolean evictsIds;
+    /** By broker id, the size limits of brokers that start later. */
+    final Map<Integer, Long> sizeLimits = new TreeMap<>();
+
     /** Wraps the disk of each broker process that starts later. */
     UnaryOperator<FileSystem> diskWrapper = UnaryOperator.identity();
 

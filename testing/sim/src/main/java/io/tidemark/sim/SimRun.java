@@ -134,6 +134,7 @@ final class SimRun {
                 || (parameters.lossy() && (seed % 20 == 2 || seed % 20 == 6 || seed % 20 == 18));
         cluster.expiresIds = hasTransactions && new SplittableRandom(seed ^ 0x5eed07a1L).nextInt(3) == 0;
         cluster.evictsIds = hasTransactions && new SplittableRandom(seed ^ 0x5eed07a2L).nextBoolean();
+        boolean hasLimits = RetentionWorkload.limitBrokers(cluster, seed);
         start(cluster);
         if (cluster.hasMajorityRule) {
             SimClient client = cluster.clients().get(0);
@@ -147,6 +148,7 @@ final class SimRun {
         }
         MachineWorkload machine = seed % 20 == 13 ? MachineWorkload.start(cluster, seed) : null;
         TransactionWorkload transactions = hasTransactions ? TransactionWorkload.start(cluster, seed) : null;
+        RetentionWorkload retention = hasLimits ? RetentionWorkload.start(cluster, seed) : null;
         nemesis.plan(faults);
         if (SlowDisks.areIn(seed)) {
             SlowDisks.vary(cluster, seed);
@@ -191,6 +193,9 @@ final class SimRun {
         check(cluster);
         if (compaction != null) {
             compaction.check();
+        }
+        if (retention != null) {
+            retention.finish();
         }
     }
 

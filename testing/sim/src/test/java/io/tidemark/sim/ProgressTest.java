@@ -4,6 +4,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -79,15 +80,19 @@ final class ProgressTest {
         assertTrue(scenario.log(leader).end() > 1);
     }
 
-    /** Returns an isolated follower outside the ISR, which will copy the records that it lacks at the given rate. */
+    /** Returns an isolated follower that is being added, which will copy the records at the given rate. */
     private static SimBroker laggingFollower(Scenario scenario, long bytesPerSecond) {
         scenario.await("the throttle", scenario.client.client().setReplicationThrottle(bytesPerSecond)::isDone);
         SimBroker follower = scenario.replica(0, scenario.leader(), scenario.controller());
+        List<Integer> all = scenario.record().assignment();
+        List<Integer> others = all.stream().filter(id -> id != follower.id).toList();
+        scenario.await("the removal", scenario.client.client().reassign(SimClient.TOPIC, 0, others)::isDone);
+        scenario.runFor(SECOND_NS);
         scenario.isolate(follower);
         for (int i = 0; i < BATCHES; i++) {
             scenario.commit(1);
         }
-        scenario.awaitInSync(follower, false);
+        scenario.await("the addition", scenario.client.client().reassign(SimClient.TOPIC, 0, all)::isDone);
         return follower;
     }
 }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic reassign throttle}. */
 @Command(
         name = "throttle",
-        description = "Shows or sets the rate at which each broker sends to replicas outside the ISR.")
+        description = "Shows or sets the rate at which each broker sends to replicas that are being added.")
 final class ReassignThrottleCommand extends ClientCommand implements Runnable {
 
     @Parameters(
