@@ -5,6 +5,7 @@ import io.tidemark.image.TopicState;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.security.internal.Caller;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
@@ -16,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The rights that group operations need, and the parts of their replies that a caller may see. */
@@ -67,15 +69,18 @@ final class GroupAuthorization {
         }
         List<GroupOffset> allowed = new ArrayList<>();
         Set<GroupOffset> denied = new LinkedHashSet<>();
+        Set<String> names = new TreeSet<>();
         for (GroupOffset offset : commit.offsets()) {
             if (caller.may(Right.READ, ResourceType.TOPIC, offset.topic())
                     && caller.may(Right.READ, ResourceType.TOPIC, actualName(offset, image))) {
                 allowed.add(offset);
             } else {
                 denied.add(GroupOffset.hidden(offset.topicId()));
+                names.add(offset.topic());
             }
         }
-        String text = denial + "; only the offsets of the allowed topics were committed: deniedTopics=" + denied.size();
+        String text = denial + "; only the offsets of the allowed topics were committed: notCommitted="
+                + LogText.escape(names);
         return allowed.isEmpty() || denied.isEmpty()
                 ? null
                 : new PartialCommit(

@@ -50,8 +50,8 @@ class ClientAuthorizationTest {
     private static final Duration WAIT = TestDeadline.DEADLINE;
     private static final TopicPartition SECRET = new TopicPartition("secret", 0);
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
-    private static final String PARTIAL = "READ, topic=secret; only the offsets of the allowed topics were committed:"
-            + " deniedTopics=1, notCommitted=[secret]";
+    private static final String PARTIAL =
+            "READ, topic=secret; only the offsets of the allowed topics were committed: notCommitted=[secret]";
 
     @TempDir
     Path root;

@@ -22,6 +22,8 @@ class DefaultHostTest {
                 "zk://zk1:2181/t | 192.0.2.1 | 192.0.2.2 |",
                 "zk://zk1:2181/t | 127.0.0.1 | 127.0.0.2 |",
                 "etcd://[::1]:2379/t | | localhost |",
+                "zk://zk1:2181/t | 127.0.0.1 | h1 | clusterHosts=[h1]",
+                "local:memory | ::ffff:127.0.1.1 | 203.0.113.2 | broker 1 has a loopback address",
                 "local: | | 127.0.0.1 |"
             })
     void shouldWarnIfOnlyAPartOfTheClusterIsOnLoopback(String uri, String host, String otherBroker, String expected) {

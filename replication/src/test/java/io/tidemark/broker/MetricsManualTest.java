@@ -8,8 +8,10 @@ import io.tidemark.security.internal.DevelopmentCa;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -57,8 +59,10 @@ class MetricsManualTest {
                             .toList());
         }
         Series metrics = new Series(broker::metrics);
-        broker.counters()
-                .forEach((name, value) ->
-                        assertEquals(Optional.of(value), metrics.find(name).map(Metric::value), name));
+        Map<String, Long> counters = new HashMap<>(broker.counters());
+        // This one changes with the time, even after the close.
+        counters.remove("certificate.expiry.seconds");
+        counters.forEach((name, value) ->
+                assertEquals(Optional.of(value), metrics.find(name).map(Metric::value), name));
     }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.consumer;
 
-import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TidemarkException;
@@ -12,6 +11,7 @@ import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Headroom;
+import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -26,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /** Turns a consumer's positions and explicit offsets into commit requests. Consumer thread only, except where noted. */
 final class GroupCommits {
@@ -164,9 +163,8 @@ final class GroupCommits {
                     reported.put(name, new OffsetAndMetadata(log.start()));
                 }))
                 .toArray(CompletableFuture<?>[]::new));
-        final GroupRequests.Callback callback = (reply, ofRequest) -> {
-            final TidemarkException failure = ofRequest == null ? null : ownFailure(offsets, reply, ofRequest);
-            if (failure != null) {
+        final GroupRequests.Callback callback = (reply, failure) -> {
+            if (failure != null && !deniesOnlyOthers(reply, offsets)) {
                 result.completeExceptionally(failure);
             } else if (lookups.isCompletedExceptionally()) {
                 final GroupReply found = GroupRequests.replyOf(lookups.thenApply(done -> GroupReply.OK));
@@ -190,22 +188,10 @@ final class GroupCommits {
      * A denial that lists topics says that all other offsets are stored. The request may have merged several commits,
      * of which only those with a listed topic have failed.
      */
-    private static @Nullable TidemarkException ownFailure(
-            List<GroupOffset> offsets, GroupReply reply, TidemarkException failure) {
-        if (!(failure instanceof AuthorizationException) || reply.offsets().isEmpty()) {
-            return failure;
-        }
-        final List<String> denied = offsets.stream()
-                .filter(at -> reply.offsets().contains(GroupOffset.hidden(at.topicId())))
-                .map(GroupOffset::topic)
-                .distinct()
-                .sorted()
-                .toList();
-        if (denied.isEmpty()) {
-            return null;
-        }
-        final TidemarkException own = new AuthorizationException(reply.message() + ", notCommitted=" + denied);
-        return failure.outcomeUnknown() ? own.withUnknownOutcome() : own;
+    private static boolean deniesOnlyOthers(GroupReply reply, List<GroupOffset> offsets) {
+        return reply.code() == ErrorCode.AUTHORIZATION_FAILED
+                && !reply.offsets().isEmpty()
+                && offsets.stream().noneMatch(at -> reply.offsets().contains(GroupOffset.hidden(at.topicId())));
     }
 
     /** Prefers the id of the topic that was read, so that a recreated one inherits no position. Client thread only. */
