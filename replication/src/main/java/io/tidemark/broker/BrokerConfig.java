@@ -925,8 +925,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the number of logs recovered in parallel after an unclean shutdown. 1 to 64; default 4. Key: {@code
-         * recovery.threads}.
+         * Sets the number of logs that are recovered in parallel after an unclean shutdown, and closed in parallel at a
+         * clean one. 1 to 64; by default one per 4 MiB of {@code memory.bytes}. Key: {@code recovery.threads}.
          */
         public Builder recoveryThreads(int value) {
             return set(BrokerSetting.RECOVERY_THREADS, value);
