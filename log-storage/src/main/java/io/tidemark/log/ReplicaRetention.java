@@ -44,6 +44,11 @@ public final class ReplicaRetention {
         return retention.eviction().partitionStart();
     }
 
+    /** Takes a leader's partition start, which shows whether an earlier release has evicted records from this log. */
+    public void onLeaderStart(long offset) {
+        retention.eviction().onLeaderStart(offset);
+    }
+
     /** Returns what the log lacks only because of a size limit, or null if it lacks nothing. */
     public @Nullable Eviction eviction() {
         return retention.eviction().current();

@@ -125,6 +125,22 @@ class ReplicaRetentionTest {
     }
 
     @Test
+    void shouldLearnFromItsLeaderWhatAnEarlierReleaseHasEvicted() throws IOException {
+        open("a", LIMIT_BYTES);
+        fill(0, 10);
+        store.close();
+        Files.delete(root.resolve("a/orders-0/tidemark.evicted"));
+        open("a", LIMIT_BYTES);
+        fill(0, 2);
+        assertEquals(6, log.replicaRetention().partitionStartOffset());
+
+        log.replicaRetention().onLeaderStart(1);
+        pass(0);
+        killAndOpenWithoutLimit();
+        assertEquals(new Eviction(1, 8, 0, LIMIT_BYTES), log.replicaRetention().eviction());
+    }
+
+    @Test
     void shouldEvictNothingThatItCannotRecord() {
         open("a", LIMIT_BYTES);
         fileSystem.failAll(Call.WRITE, file -> file.toString().contains("evicted"), new NoSpaceException("injected"));

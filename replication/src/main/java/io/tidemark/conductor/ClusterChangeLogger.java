@@ -168,6 +168,9 @@ final class ClusterChangeLogger {
         if (!after.isr().contains(oldLeader)) {
             return removalReason(oldLeader, after, null);
         }
+        if (after.yieldedBy().equals(oldLeader)) {
+            return "broker " + oldLeader.broker() + " has deleted records for its lower data.bytes.max";
+        }
         return after.assignment().get(0) == brokerId ? "it is the preferred leader" : "the controller elected it";
     }
 

@@ -453,7 +453,7 @@ final class LeaderConnection implements ConnectionHandler {
         } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             Eviction eviction = evictionIn(p);
             ok = sink.onOutOfRange(partition, eviction);
-            partition.isNewCopy = ok && eviction.fromOffset() < eviction.toOffset();
+            partition.isNewCopy |= ok && eviction.fromOffset() < eviction.toOffset();
         } else if (code == ErrorCode.OFFSET_NOT_AVAILABLE && partition.reportedEpoch != partition.leaderEpoch) {
             partition.reportedEpoch = partition.leaderEpoch;
             sink.onBehindEviction(partition, evictionIn(p));

@@ -2,6 +2,7 @@ package io.tidemark.log.clean;
 
 import io.tidemark.log.Eviction;
 import io.tidemark.log.checkpoint.EvictionFile;
+import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
@@ -23,6 +24,11 @@ public final class LogEviction {
     private final LogSegments segments;
     private volatile @Nullable Eviction stored;
 
+    /** The log start at the open, if a size limit may have caused it. Releases up to 0.5 store no eviction. */
+    private volatile long unexplainedStart;
+
+    private volatile long leaderStart = -1;
+
     LogEviction(LogOwners owners) {
         context = owners.context();
         status = owners.status();
@@ -31,6 +37,31 @@ public final class LogEviction {
 
     public void load() throws IOException {
         stored = EvictionFile.read(context.files(), segments.startOffset());
+        unexplainedStart = context.callbacks().sizeLimit().isSet() && current() == null ? segments.startOffset() : 0;
+    }
+
+    public void onLeaderStart(long offset) {
+        if (unexplainedStart > 0) {
+            leaderStart = offset;
+            status.changed().set();
+        }
+    }
+
+    /** Counts the records as evicted that the log lacked when it was opened, and that its first leader has. */
+    public void maintain() throws IOException {
+        if (unexplainedStart == 0 || leaderStart < 0) {
+            return;
+        }
+        synchronized (status.flushLock()) {
+            if (status.isUsable() && leaderStart < unexplainedStart && partitionStart() == unexplainedStart) {
+                try {
+                    store(evictionOf(leaderStart, segments.startOffset()));
+                } catch (final NoSpaceException e) {
+                    return;
+                }
+            }
+            unexplainedStart = 0;
+        }
     }
 
     public long partitionStart() {
@@ -57,8 +88,7 @@ public final class LogEviction {
             final Eviction known = stored;
             if (status.isUsable() && change.isCurrent() && (known == null || to > known.toOffset())) {
                 final long from = retainedFrom > segments.startOffset() ? retainedFrom : partitionStart();
-                final long limitBytes = context.callbacks().sizeLimit().bytesMax();
-                store(new Eviction(from, to, segments.epochs().epochBefore(to), limitBytes));
+                store(evictionOf(from, to));
             }
         }
     }
@@ -79,6 +109,14 @@ public final class LogEviction {
         if (known != null && offset > partitionStart() && offset <= known.toOffset()) {
             store(new Eviction(offset, known.toOffset(), known.lastEpoch(), known.limitBytes()));
         }
+    }
+
+    private Eviction evictionOf(long from, long to) {
+        return new Eviction(
+                from,
+                to,
+                segments.epochs().epochBefore(to),
+                context.callbacks().sizeLimit().bytesMax());
     }
 
     private void store(Eviction next) throws IOException {

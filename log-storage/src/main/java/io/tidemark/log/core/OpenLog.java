@@ -317,6 +317,7 @@ public final class OpenLog implements SizeLimit.Counted {
             retention.observe(nowMs);
             retention.markPause(nowMs);
             retention.ages().maintain(nowMs);
+            retention.eviction().maintain();
             removal.resume();
             storedSettings.maintain(nowMs);
             if (archive != null) {

@@ -51,6 +51,7 @@ final class RecordDeletion {
     }
 
     static void follow(LanePartition partition, long leaderLogStartOffset) {
+        partition.log.replicaRetention().onLeaderStart(leaderLogStartOffset);
         if (leaderLogStartOffset > partition.served.partitionStartOffset()) {
             long offset = Math.min(leaderLogStartOffset, partition.log.logEndOffset());
             partition.handle.gauge().deletingBefore(offset);

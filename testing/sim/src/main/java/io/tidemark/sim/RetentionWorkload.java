@@ -25,7 +25,7 @@ final class RetentionWorkload extends SimProcess {
     private static final int WRITES = 1000;
 
     /** The topic under load must fit the lowest limit, because the oracle expects all of its records. */
-    private static final int LOAD_RECORDS_MAX = 800;
+    private static final int LOAD_RECORDS_MAX = 1000;
 
     private static final int LOAD_VALUE_BYTES_MAX = 100;
 
@@ -84,7 +84,7 @@ final class RetentionWorkload extends SimProcess {
         if (writes < WRITES) {
             send();
         }
-        if (cluster.history().acks() + cluster.history().pending() > LOAD_RECORDS_MAX) {
+        if (cluster.history().size() > LOAD_RECORDS_MAX) {
             cluster.allClients().forEach(SimClient::stopSending);
         }
         run(1 + random.nextLong(PAUSE_NS), () -> work(random));
