@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -68,6 +69,7 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
     private boolean isClosing;
     private boolean isDraining;
     private boolean isReleased;
+    private boolean isLibrdkafka;
 
     KafkaConnection(KafkaListener listener, RawConnection socket, ConnectionAge age) {
         this.age = age;
@@ -80,6 +82,11 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
     @Override
     public ConnectionAge age() {
         return age;
+    }
+
+    @Override
+    public boolean isLibrdkafka() {
+        return isLibrdkafka;
     }
 
     @Override
@@ -228,6 +235,10 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
         } else {
             RequestHeaderData header = reader.decode(new RequestHeaderData(), api.requestHeaderVersion(version));
             reader.decode(request, version);
+            if (request instanceof ApiVersionsRequestData client) {
+                String software = client.clientSoftwareName() + " " + client.clientSoftwareVersion();
+                isLibrdkafka = software.contains("rdkafka") || software.startsWith("confluent-kafka");
+            }
             served.handler().handle(request, newCall(api, header, reader.heapBytes()));
         }
     }

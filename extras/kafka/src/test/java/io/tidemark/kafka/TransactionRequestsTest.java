@@ -17,8 +17,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.agrona.CloseHelper;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -86,6 +90,46 @@ final class TransactionRequestsTest {
         end(newer, false);
         add(newer);
         assertEquals(List.of("first"), committed());
+    }
+
+    @Test
+    void onlyALibrdkafkaProducerThatStallsAfterAddingOffsetsIsDisconnected() {
+        addOffsetsAs(older, "apache-kafka-java");
+        addOffsetsAs(newer, "librdkafka");
+        end(newer, false);
+        add(newer);
+        assertError(Errors.NONE, write(newer, 0, "kept"));
+
+        try (KafkaSocket stalled = cluster.connect(1)) {
+            addOffsetsAs(stalled, "confluent-kafka-python");
+            add(stalled);
+            assertTrue(stalled.isClosedByBroker());
+        }
+
+        for (KafkaSocket open : List.of(older, newer)) {
+            assertError(
+                    Errors.NONE,
+                    open.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
+                            .errorCode());
+        }
+        try (KafkaSocket again = cluster.connect(1)) {
+            end(again, true);
+            add(again);
+        }
+        assertEquals(List.of("kept"), committed());
+    }
+
+    private void addOffsetsAs(KafkaSocket socket, String software) {
+        var hello = new ApiVersionsRequestData().setClientSoftwareName(software).setClientSoftwareVersion("2.14.1");
+        socket.call(hello, 3, ApiVersionsResponseData.class);
+        var request = new AddOffsetsToTxnRequestData()
+                .setTransactionalId(ID)
+                .setProducerId(producer.producerId())
+                .setProducerEpoch(producer.producerEpoch())
+                .setGroupId("readers");
+        assertError(
+                Errors.NONE,
+                socket.call(request, 0, AddOffsetsToTxnResponseData.class).errorCode());
     }
 
     @Test

@@ -11,6 +11,9 @@ public interface ConnectionState {
 
     ConnectionAge age();
 
+    /** Returns whether the client has named librdkafka, or a library that wraps it, in ApiVersions. */
+    boolean isLibrdkafka();
+
     /** Returns the account for long polls and unread replies. */
     ReplyMemory.Account replyMemory();
 

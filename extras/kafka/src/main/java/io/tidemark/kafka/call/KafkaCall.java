@@ -55,6 +55,10 @@ public final class KafkaCall {
         return connection.age();
     }
 
+    public boolean isLibrdkafka() {
+        return connection.isLibrdkafka();
+    }
+
     public SaslLogin login() {
         return connection.login();
     }

@@ -91,11 +91,16 @@ public final class TransactionHandler {
             send(
                     call,
                     new TransactionRequest.Add(request.transactionalId(), producer, List.of(), request.groupId()),
-                    reply);
+                    reply.andThen(error -> {
+                        if (error == Errors.NONE) {
+                            StalledOffsets.onOffsetsAdded(call);
+                        }
+                    }));
         }
     }
 
     public void end(EndTxnRequestData request, KafkaCall call) {
+        StalledOffsets.onEnd(call);
         Consumer<Errors> reply = error -> call.reply(new EndTxnResponseData().setErrorCode(error.code()));
         if (TransactionRouter.deny(call, request.transactionalId()) != null) {
             reply.accept(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
