@@ -25,6 +25,7 @@ import io.tidemark.partition.Successors;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.transport.Transport;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -93,14 +94,15 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         roles = new RoleDriver(brokerId, calls, disk, lanes, log, context.observer());
         metadata = newMetadataApplier(brokerId, disk);
         metadata.begin(nowNs);
-        failedReplicas = new FailedReplicas(view, roles, calls, coordination, disk);
+        PartitionStore partitions = new PartitionStore(calls, coordination);
+        failedReplicas = new FailedReplicas(view, roles, partitions, disk);
         failedReplicas.onWritten(metadata::partitionSeen);
         rollbacks = new RollbackDetector(brokerId, coordination, calls, disk, onRejected, this::attemptFailed);
         roles.onNameTaken(metadata::readAgain);
         roles.onChange(rollbacks::changed);
         proposals =
                 new IsrProposals(coordination, calls, view, context.random(), new IsrListener(this, lanes, metadata));
-        handovers = new HandoverRequests(view, roles, lanes, nowNs);
+        handovers = new HandoverRequests(view, roles, lanes, partitions, metadata::partitionSeen, nowNs);
 
         controller = new ControllerDriver(
                 brokerId,
@@ -281,7 +283,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     }
 
     @Override
-    public Successors prepareHandover(PartitionId id, PartitionState led) {
+    public Optional<Successors> prepareHandover(PartitionId id, PartitionState led) {
         return handovers.prepare(id, led, nowNs);
     }
 

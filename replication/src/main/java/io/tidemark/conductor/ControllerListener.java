@@ -56,7 +56,7 @@ record ControllerListener(
 
     @Override
     public Successors prepareHandover(PartitionId id, PartitionState state) {
-        return plane.prepareHandover(id, state);
+        return plane.prepareHandover(id, state).orElse(Successors.none(state));
     }
 
     @Override

@@ -2,9 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.RoleDriver.Fault;
 import io.tidemark.conductor.cluster.ClusterView;
-import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.coordination.Coordination;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -39,6 +37,7 @@ final class FailedReplicas {
 
     private final ClusterView view;
     private final RoleDriver roles;
+    private final PartitionStore store;
     private final LogFaults faults;
     private final Map<PartitionId, Recovery> recoveries = new HashMap<>();
     private Consumer<StoredPartition> onWritten = partition -> {};
@@ -52,15 +51,11 @@ final class FailedReplicas {
         private long pauseNs = PAUSE_MIN_NS;
     }
 
-    FailedReplicas(
-            ClusterView view,
-            RoleDriver roles,
-            CoordinationCalls calls,
-            Coordination coordination,
-            MaintenanceAgent disk) {
+    FailedReplicas(ClusterView view, RoleDriver roles, PartitionStore store, MaintenanceAgent disk) {
         this.view = view;
         this.roles = roles;
-        this.faults = new LogFaults(roles.brokerId(), calls, coordination);
+        this.store = store;
+        this.faults = new LogFaults(roles.brokerId(), store);
         disk.beforeIncarnation(faults);
     }
 
@@ -125,7 +120,7 @@ final class FailedReplicas {
         recovery.isWriting = true;
         recovery.writeNs = nowNs + WRITE_PAUSE_NS;
         Consumer<Throwable> retry = failure -> recovery.isWriting = false;
-        faults.read(
+        store.read(
                 known.topic(),
                 known.id(),
                 found -> {
@@ -139,7 +134,7 @@ final class FailedReplicas {
                         recovery.isWriting = false;
                         return;
                     }
-                    faults.write(current.orElseThrow(), next.get(), written -> written(written, recovery), retry);
+                    store.write(current.orElseThrow(), next.get(), written -> written(written, recovery), retry);
                 },
                 retry);
     }

@@ -1,14 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.RoleDriver.Fault;
-import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.Key;
-import io.tidemark.coordination.ReadMode;
-import io.tidemark.coordination.Txn;
-import io.tidemark.coordination.TxnResult;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
@@ -21,10 +14,8 @@ import io.tidemark.partition.Replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,13 +26,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogFaults implements MaintenanceAgent.FaultReporter {
     private final int brokerId;
-    private final CoordinationCalls calls;
-    private final Coordination coordination;
+    private final PartitionStore store;
 
-    LogFaults(int brokerId, CoordinationCalls calls, Coordination coordination) {
+    LogFaults(int brokerId, PartitionStore store) {
         this.brokerId = brokerId;
-        this.calls = calls;
-        this.coordination = coordination;
+        this.store = store;
     }
 
     /**
@@ -68,57 +57,12 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
         return broker != null && broker.isRunning() && member.incarnation() >= broker.intactSince();
     }
 
-    /** Reads the current state of a partition; empty if it does not exist. */
-    void read(TopicState topic, PartitionId id, Consumer<Optional<StoredPartition>> then, Consumer<Throwable> failed) {
-        get(
-                MetadataKeys.partitionState(topic.name(), id),
-                found -> then.accept(found.map(entry -> new StoredPartition(
-                        topic,
-                        id,
-                        MetadataJson.decodePartition(entry.key().path(), entry.value()),
-                        StoredPartition.stateVersion(entry.version())))),
-                failed);
-    }
-
-    /** Replaces a partition state. The result is empty if the state has changed since it was read. */
-    void write(
-            StoredPartition from,
-            PartitionState next,
-            Consumer<Optional<StoredPartition>> then,
-            Consumer<Throwable> failed) {
-        Key key = MetadataKeys.partitionState(from.topic().name(), from.id());
-        Txn txn = Txn.builder()
-                .update(key, MetadataJson.encode(next), from.expected())
-                .build();
-        calls.then(
-                coordination.commit(txn),
-                result -> then.accept(
-                        result instanceof TxnResult.Committed committed
-                                ? Optional.of(
-                                        from.with(next, committed.versions().get(0)))
-                                : Optional.empty()),
-                failed);
-    }
-
-    private void get(Key key, Consumer<Optional<Entry>> then, Consumer<Throwable> failed) {
-        calls.then(
-                coordination.get(key, ReadMode.LINEARIZABLE),
-                found -> {
-                    try {
-                        then.accept(found);
-                    } catch (MetadataFormatException unreadable) {
-                        failed.accept(unreadable);
-                    }
-                },
-                failed);
-    }
-
     /** Runs before the broker registers, because the controller could otherwise elect one of these logs. */
     @Override
     public CompletionStage<List<TopicPartition>> report(Map<TopicPartition, Fault> faults, long nextIncarnation) {
         Report report = new Report(faults.size(), nextIncarnation);
         // Continues on the conductor's thread.
-        calls.then(CompletableFuture.completedStage(faults), all -> all.forEach(report::begin), report::fail);
+        store.calls().then(CompletableFuture.completedStage(faults), all -> all.forEach(report::begin), report::fail);
         return report.result;
     }
 
@@ -135,7 +79,7 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
 
         /** Looks the topic up by name, because a missing directory has no topic id. */
         private void begin(TopicPartition log, Fault fault) {
-            get(
+            store.get(
                     MetadataKeys.topic(log.topic()),
                     found -> {
                         if (found.isEmpty()
@@ -145,7 +89,7 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
                         }
                         TopicState topic = MetadataJson.decodeTopic(
                                 found.get().key().path(), found.get().value());
-                        read(
+                        store.read(
                                 topic,
                                 new PartitionId(topic.topicId(), log.partition()),
                                 stored -> stored.filter(partition -> isAffected(partition, fault))
@@ -166,7 +110,7 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
         }
 
         private void mark(TopicPartition log, Fault fault, StoredPartition partition) {
-            write(
+            store.write(
                     partition,
                     partition.state().withLostReplica(brokerId),
                     written -> {

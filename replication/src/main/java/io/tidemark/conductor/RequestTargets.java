@@ -113,7 +113,7 @@ record RequestTargets(
 
     @Override
     public Successors prepareHandover(PartitionId id, PartitionState asked) {
-        return plane.prepareHandover(id, asked);
+        return plane.prepareHandover(id, asked).orElse(Successors.none(asked));
     }
 
     @Override

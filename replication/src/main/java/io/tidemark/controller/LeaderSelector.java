@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * a power failure or a restore from a snapshot. An entry that is marked as {@link Replica#LOST} is never electable.
  * <li>ISR members that never stopped come first, then restarted ISR members, then ELR members. Assignment order breaks
  * ties.
+ * <li>A restarted member that lacks records of acks LEADER comes last, and waits while one that has them is absent.
  * <li>The new ISR is the leader plus the running members that never stopped; a dead incarnation would block the high
  * watermark. If that is below min ISR, the dropped members join the ELR under their old incarnations. Otherwise the ELR
  * is cleared.
@@ -157,6 +158,11 @@ public final class LeaderSelector {
      */
     static Optional<PartitionState> unclean(
             PartitionState state, Map<Integer, BrokerRegistration> liveBrokers, Map<Replica, LogEnd> ends) {
+        Replica behind = electMember(state, withoutCorrupt(liveBrokers, ends));
+        if (behind != null) {
+            // It has every committed record, so no loss is declared.
+            return Optional.of(withNewLeader(state, behind, liveBrokers));
+        }
         List<Replica> usable = running(state, withoutCorrupt(liveBrokers, ends));
         List<Replica> kept = usable.stream()
                 .filter(replica -> hasKept(state, liveBrokers.get(replica.broker())))
@@ -236,6 +242,23 @@ public final class LeaderSelector {
     }
 
     private static @Nullable Replica elect(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
+        Map<Integer, BrokerRegistration> complete = new HashMap<>(brokers);
+        complete.values().removeIf(broker -> state.isBehind(broker.broker(), broker.incarnation()));
+        Replica leader = electMember(state, complete);
+        return leader == null && awaited(state, brokers).isEmpty() ? electMember(state, brokers) : leader;
+    }
+
+    /** Returns the absent members that may have records of acks LEADER that the listed members lack (R14b). */
+    static List<Integer> awaited(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
+        List<Integer> awaited = order(state);
+        awaited.removeIf(broker -> state.entryOf(broker) <= Replica.LOST);
+        awaited.removeAll(state.accepted().behind());
+        awaited.removeAll(running(state, brokers).stream().map(Replica::broker).toList());
+        return awaited;
+    }
+
+    /** Elects a member that has every committed record. */
+    static @Nullable Replica electMember(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
         Replica restarted = null;
         for (int broker : order(state)) {
             long entry = state.isrIncarnation(broker);

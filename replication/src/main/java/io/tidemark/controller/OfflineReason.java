@@ -58,6 +58,11 @@ public final class OfflineReason {
     }
 
     String text() {
+        if (LeaderSelector.electMember(state, brokers) != null) {
+            return waitingFor(LeaderSelector.awaited(state, brokers))
+                    + ", because the running replicas may lack records that were sent with acks LEADER or NONE"
+                    + advice("start one of them");
+        }
         List<Integer> absent = replicas(broker -> isMember(broker) && !running.containsKey(broker));
         if (replicas(this::isReturnedMember).isEmpty() && !absent.isEmpty()) {
             return waitingFor(absent) + ", because no other replica is known to have all committed records"

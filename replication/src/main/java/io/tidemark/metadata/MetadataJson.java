@@ -10,6 +10,7 @@ import io.tidemark.image.Tombstone;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.FileNames;
+import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -237,6 +238,10 @@ public final class MetadataJson {
                 json.writeFieldName("yieldedBy");
                 writeReplica(json, state.yieldedBy());
             }
+            if (!state.accepted().equals(AcceptedRecords.NONE)) {
+                json.writeNumberField("acceptedEnd", state.accepted().endOffset());
+                writeBrokers(json, "behind", state.accepted().behind());
+            }
             if (!offlineReason.isEmpty()) {
                 json.writeStringField("offlineReason", offlineReason);
             }
@@ -270,7 +275,10 @@ public final class MetadataJson {
                 fields.has("lossEpoch")
                         ? new RecordLoss(fields.intField("lossEpoch"), fields.longField("lossFrom"))
                         : RecordLoss.NONE,
-                fields.has("yieldedBy") ? fields.replica("yieldedBy") : Replica.NONE));
+                fields.has("yieldedBy") ? fields.replica("yieldedBy") : Replica.NONE,
+                fields.has("acceptedEnd")
+                        ? new AcceptedRecords(fields.longField("acceptedEnd"), fields.brokers("behind"))
+                        : AcceptedRecords.NONE));
     }
 
     public static byte[] encodeController(Replica controller) {

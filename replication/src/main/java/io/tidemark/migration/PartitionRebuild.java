@@ -4,6 +4,7 @@ import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Inventory.Condition;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -187,6 +188,7 @@ final class PartitionRebuild {
                 controllerEpoch,
                 continued().map(PartitionState::target).orElse(List.of()),
                 summary.isLossDeclared() ? new RecordLoss(leaderEpoch, lossFrom) : earlierLoss,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
     }
 }

@@ -31,6 +31,7 @@ final class IsrTracker {
 
     private final Replica self;
     private final LagLimit lag;
+    private final AcceptedTracker accepted;
     private final long epochStartOffset;
     private final HandoverPause handover = new HandoverPause();
     private PartitionState stored;
@@ -46,7 +47,14 @@ final class IsrTracker {
     /** A member that is to lead as soon as it has the records below the offset. */
     private record Successor(int broker, long endOffset) {}
 
-    IsrTracker(PartitionState state, Replica self, LagLimit lag, long epochStartOffset, long nowNs) {
+    IsrTracker(
+            PartitionState state,
+            Replica self,
+            LagLimit lag,
+            AcceptedTracker accepted,
+            long epochStartOffset,
+            long nowNs) {
+        this.accepted = accepted;
         this.self = self;
         this.epochStartOffset = epochStartOffset;
         this.lag = lag;
@@ -159,6 +167,9 @@ final class IsrTracker {
         }
         if (next == null && mustFenceHandover) {
             next = stored.withIsr(stored.isr(), stored.elr());
+        }
+        if (!handover.isActive()) {
+            next = accepted.complete(stored, next);
         }
         if (next != null) {
             proposed = next;

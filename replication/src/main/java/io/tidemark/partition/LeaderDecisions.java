@@ -7,6 +7,11 @@ public interface LeaderDecisions {
     /** Returns true to defer ISR proposals while they cannot be written. */
     boolean isIsrFrozen();
 
+    /** Returns whether the brokers run the coordination store, which then stops with them. */
+    default boolean isStoreEmbedded() {
+        return false;
+    }
+
     /**
      * Requests a conditional write at the next partition epoch. At most one proposal is in flight.
      *

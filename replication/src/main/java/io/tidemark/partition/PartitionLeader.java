@@ -31,18 +31,18 @@ public final class PartitionLeader {
     private final Replica self;
     private final LagLimit lag;
     private final LeaderDecisions out;
+    private final AcceptedTracker accepted;
     private final HighWatermark highWatermark = new HighWatermark();
     private @Nullable List<Replica> registrations;
     private @Nullable IsrTracker isr;
     private long flushedOffset;
-    /** The end of the records that were accepted with acks LEADER or NONE. */
-    private long acceptedEnd;
 
     public PartitionLeader(PartitionId id, Replica self, LagLimit lag, LeaderDecisions out) {
         this.id = id;
         this.self = self;
         this.lag = lag;
         this.out = out;
+        this.accepted = new AcceptedTracker(out);
     }
 
     /**
@@ -62,7 +62,8 @@ public final class PartitionLeader {
                     + before.stored().leaderEpoch());
         }
         highWatermark.begin(logStartOffset, logEndOffset, localHighWatermark);
-        IsrTracker tracker = new IsrTracker(state, self, lag, logEndOffset, nowNs);
+        accepted.begin(state.accepted(), highWatermark.value(), logEndOffset);
+        IsrTracker tracker = new IsrTracker(state, self, lag, accepted, logEndOffset, nowNs);
         isr = tracker;
         List<Replica> known = registrations;
         if (known != null) {
@@ -219,12 +220,32 @@ public final class PartitionLeader {
      */
     public void onAcceptedEarly(long endOffset) {
         if (!isHandingOver()) {
-            acceptedEnd = endOffset;
+            accepted.onAccepted(endOffset);
         }
     }
 
     public long acceptedEnd() {
-        return acceptedEnd;
+        return accepted.endOffset();
+    }
+
+    /** Returns what the partition state must say before this leader is replaced or stops. */
+    public AcceptedRecords acceptedRecords() {
+        return new AcceptedRecords(
+                acceptedEnd(),
+                Successors.all(state()).brokers().stream()
+                        .filter(broker -> unreplicatedAt(broker) > 0)
+                        .toList());
+    }
+
+    /** Returns whether acks LEADER must be rejected until the state lists the ELR as behind (R14b). */
+    public boolean mustListElr() {
+        return accepted.mustListFirst(state()) || accepted.mustListFirst(proposal());
+    }
+
+    /** Proposes the state for which {@link #mustListElr} waits. */
+    public void onAcksLeaderRejected(long nowNs) {
+        accepted.onRejected();
+        decide(tracker(), nowNs);
     }
 
     /** Starts or extends the {@link HandoverPause}, and returns the members that have all acknowledged records. */
@@ -246,7 +267,7 @@ public final class PartitionLeader {
 
     /** An earlier leader may have acknowledged the records before this epoch. */
     private long acknowledgedEnd() {
-        return Math.max(acceptedEnd, highWatermark.epochStartOffset());
+        return Math.max(acceptedEnd(), highWatermark.epochStartOffset());
     }
 
     /** Returns whether acks LEADER must be rejected, because a successor may be elected at any time. */
@@ -256,7 +277,7 @@ public final class PartitionLeader {
 
     /** Returns how many of the records that were accepted early a member of the ISR or ELR may lack. */
     public long unreplicatedAt(int broker) {
-        return Math.max(0, acceptedEnd - confirmedBy(broker));
+        return Math.max(0, acceptedEnd() - confirmedBy(broker));
     }
 
     private long confirmedBy(int member) {

@@ -32,6 +32,7 @@ import java.util.function.UnaryOperator;
  * @param loss the most recent possible loss of committed records
  * @param yieldedBy the last leader that has stepped down because it lacks evicted records (R36), or {@link
  *     Replica#NONE}
+ * @param accepted which members lack records of acks LEADER or NONE
  */
 public record PartitionState(
         List<Integer> assignment,
@@ -47,7 +48,8 @@ public record PartitionState(
         long controllerEpoch,
         List<Integer> target,
         RecordLoss loss,
-        Replica yieldedBy) {
+        Replica yieldedBy,
+        AcceptedRecords accepted) {
     public PartitionState {
         assignment = List.copyOf(assignment);
         adding = List.copyOf(adding);
@@ -100,7 +102,8 @@ public record PartitionState(
                 controllerEpoch,
                 List.of(),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
     }
 
     public int effectiveMinIsr() {
@@ -210,6 +213,19 @@ public record PartitionState(
         same.partitionEpoch = partitionEpoch;
         same.controllerEpoch = epoch;
         return same.build();
+    }
+
+    /** Takes the partition epoch as an argument, so that the change can be a part of another one. */
+    public PartitionState withAccepted(AcceptedRecords records, int newPartitionEpoch) {
+        Draft next = new Draft(this);
+        next.partitionEpoch = newPartitionEpoch;
+        next.accepted = records;
+        return next.build();
+    }
+
+    /** Returns whether the process must leave an election to a member with more acknowledged records (R14b). */
+    public boolean isBehind(int broker, long incarnation) {
+        return accepted.behind().contains(broker) && entryOf(broker) != incarnation;
     }
 
     public boolean isReassigning() {
@@ -371,6 +387,7 @@ public record PartitionState(
         private long controllerEpoch;
         private RecordLoss loss;
         private Replica yieldedBy;
+        private AcceptedRecords accepted;
 
         private Draft(PartitionState from) {
             durability = from.durability;
@@ -387,6 +404,7 @@ public record PartitionState(
             controllerEpoch = from.controllerEpoch;
             loss = from.loss;
             yieldedBy = from.yieldedBy;
+            accepted = from.accepted;
         }
 
         private PartitionState build() {
@@ -404,7 +422,8 @@ public record PartitionState(
                     controllerEpoch,
                     target,
                     loss,
-                    yieldedBy);
+                    yieldedBy,
+                    accepted);
         }
     }
 }

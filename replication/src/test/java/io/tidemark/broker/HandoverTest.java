@@ -15,6 +15,7 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.metadata.MetadataKeys;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** R14a, I-23: planned leader changes under producers with acks LEADER. */
@@ -119,33 +122,62 @@ class HandoverTest {
         load.assertNothingLost();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWaitForTheLastLeaderUnlessAnOperatorGivesUpItsRecords(boolean isGivenUp) {
+        stopFollowerAndAcknowledge();
+        cluster.close(1);
+        assertEquals(List.of(), warnings());
+
+        Client client = cluster.start(2).client();
+        Cluster.await(
+                "the reason",
+                () -> client.admin()
+                        .describeTopic(TOPIC)
+                        .partitions()
+                        .get(0)
+                        .offlineReason()
+                        .equals("waiting for brokers [1], because the running replicas may lack records"
+                                + " that were sent with acks LEADER or NONE; start one of them, or"
+                                + " accept a possible loss with 'tidemark topic elect-unclean'"));
+        if (isGivenUp) {
+            client.admin().electUnclean(TOPIC);
+        }
+        cluster.start(1);
+
+        awaitLeader(isGivenUp ? 2 : 1);
+        assertTrue(cluster.state(TOPIC, 0).loss().isNone());
+        assertEquals(
+                isGivenUp ? 0 : 1,
+                client.producer().send(TOPIC, 0, null, new byte[1]).join().offset());
+    }
+
     @Test
-    void shouldWarnWhenItStopsAsTheOnlyReplicaWithAcknowledgedRecords() {
+    void shouldWarnWhenItIsFencedAsTheOnlyReplicaWithAcknowledgedRecords() {
+        stopFollowerAndAcknowledge();
+
+        cluster.store()
+                .faults()
+                .expireSession(cluster.read(MetadataKeys.brokerId(1))
+                        .orElseThrow()
+                        .ownerSessionId()
+                        .orElseThrow());
+
+        Cluster.await("the warning", () -> !warnings().isEmpty());
+        assertEquals(
+                List.of("Records that broker 1 acknowledged with acks LEADER or NONE may be lost: it stops leading"
+                        + " before every replica that can be elected has confirmed them; partitions=1,"
+                        + " recordsAtMost=[orders-0=1]; if those replicas are slow, raise close.timeout.ms; use acks"
+                        + " ALL for records that must survive a failover"),
+                warnings());
+    }
+
+    private void stopFollowerAndAcknowledge() {
         cluster.startAll(2);
         Client client = cluster.broker(1).client();
         createTopic(client, List.of(1, 2), 2);
         cluster.close(2);
         client.producer(ACKS_LEADER).send(TOPIC, 0, null, new byte[1]).join();
-
-        cluster.close(1);
-
-        assertEquals(
-                List.of("Records that broker 1 acknowledged with acks LEADER or NONE may be lost: it stops leading"
-                        + " before every replica that can be elected has confirmed them; partitions=1,"
-                        + " recordsAtMost=[orders-0=1]; if those replicas are stopped, start this broker before them;"
-                        + " if they are slow, raise close.timeout.ms"),
-                warnings());
-        cluster.start(1);
-        cluster.start(2);
-        cluster.awaitSettled(TOPIC);
-        assertEquals(
-                1,
-                cluster.broker(1)
-                        .client()
-                        .producer()
-                        .send(TOPIC, 0, null, new byte[1])
-                        .join()
-                        .offset());
     }
 
     /** Sends numbered records in bursts, as fast as they are acknowledged. */

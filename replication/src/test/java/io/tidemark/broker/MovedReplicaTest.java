@@ -12,6 +12,7 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Txn;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -221,7 +222,8 @@ class MovedReplicaTest {
                 now.controllerEpoch(),
                 List.of(),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
         Txn txn = Txn.builder()
                 .update(entry.key(), MetadataJson.encode(old), entry.version())
                 .build();

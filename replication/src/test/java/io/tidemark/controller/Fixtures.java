@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.FileNames;
+import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -104,6 +105,7 @@ final class Fixtures {
                 1,
                 List.of(),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
     }
 }

@@ -9,6 +9,7 @@ import io.tidemark.image.GrowthScope;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.FileNames;
+import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
@@ -45,7 +46,8 @@ class MetadataJsonTest {
             7,
             List.of(),
             RecordLoss.NONE,
-            Replica.NONE);
+            Replica.NONE,
+            AcceptedRecords.NONE);
     private static final String STATE_JSON = "{\"assignment\":[1,2,3],\"adding\":[],\"removing\":[],\"target\":[],"
             + "\"leader\":{\"broker\":1,\"incarnation\":10},\"leaderEpoch\":4,\"partitionEpoch\":9,"
             + "\"isr\":[{\"broker\":1,\"incarnation\":10}],\"elr\":[{\"broker\":2,\"incarnation\":20}],"
@@ -195,7 +197,8 @@ class MetadataJsonTest {
                 incarnation,
                 PartitionState.targetOf(assignment, List.of(100), List.of(0)),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
 
         assertEquals(state, MetadataJson.decodePartition(KEY, MetadataJson.encode(state)));
     }

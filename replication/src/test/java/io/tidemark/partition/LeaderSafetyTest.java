@@ -86,7 +86,8 @@ class LeaderSafetyTest {
                 1,
                 List.of(),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
         PartitionLeader leader = new PartitionLeader(
                 new PartitionId(new UUID(0, 1), 0),
                 self,
@@ -152,7 +153,8 @@ class LeaderSafetyTest {
                     1,
                     List.of(),
                     RecordLoss.NONE,
-                    Replica.NONE);
+                    Replica.NONE,
+                    AcceptedRecords.NONE);
             logEnd = random.nextInt(20);
             initialHighWatermark = logEnd == 0 ? 0 : random.nextInt((int) logEnd);
             highWatermark = initialHighWatermark;

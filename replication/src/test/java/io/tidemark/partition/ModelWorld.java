@@ -197,7 +197,8 @@ final class ModelWorld {
                 1,
                 List.of(),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
         for (int i = 0; i < records; i++) {
             MemoryLog.Entry entry = new MemoryLog.Entry(1, ++lastId);
             for (int id = 0; id < Math.max(isr, minIsr); id++) {

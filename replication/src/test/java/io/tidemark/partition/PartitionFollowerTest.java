@@ -31,7 +31,8 @@ class PartitionFollowerTest {
                 1,
                 List.of(),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
     }
 
     // RP-02: leader {1:0, 2:10, 5:12}, follower {1:0, 3:8, 4:11}.

@@ -48,7 +48,8 @@ class PartitionLeaderTest {
                 1,
                 List.of(),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
     }
 
     @BeforeEach

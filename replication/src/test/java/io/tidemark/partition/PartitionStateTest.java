@@ -88,7 +88,8 @@ class PartitionStateTest {
                 1,
                 PartitionState.targetOf(List.of(1, 2), List.of(3), List.of(2)),
                 RecordLoss.NONE,
-                Replica.NONE);
+                Replica.NONE,
+                AcceptedRecords.NONE);
 
         assertTrue(growing.isReplica(3));
         assertEquals(2, growing.effectiveMinIsr());

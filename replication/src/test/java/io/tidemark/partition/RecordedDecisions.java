@@ -10,6 +10,12 @@ final class RecordedDecisions implements LeaderDecisions {
     final List<Long> highWatermarks = new ArrayList<>();
     Map<Integer, String> shrinkReasons = Map.of();
     boolean isFrozen;
+    boolean isEmbedded;
+
+    @Override
+    public boolean isStoreEmbedded() {
+        return isEmbedded;
+    }
 
     @Override
     public boolean isIsrFrozen() {

@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Acks;
 import io.tidemark.client.Client;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.ProducerConfig;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.CoordinationServer;
@@ -65,6 +68,57 @@ class EmbeddedZooKeeperTest {
         }
         assertFalse(Thread.getAllStackTraces().keySet().stream()
                 .anyMatch(thread -> thread.getName().matches("QuorumPeer.*|.*coordination-server")));
+    }
+
+    // R14b: the last leader stops without a quorum, so it cannot store anything then.
+    @Test
+    @Tag("long")
+    void shouldKeepRecordsOfAcksLeaderWhenTheQuorumEndsBeforeTheLeader() {
+        CoordinationServer stopped = serve(3);
+        try {
+            var starting = CompletableFuture.supplyAsync(() -> start(1, uri), task -> new Thread(task).start());
+            Broker follower = start(2, uri);
+            Broker leader = starting.join();
+            try {
+                Await.until(() -> "the brokers to agree", () -> ClusterViews.agree(List.of(leader, follower)));
+                leader.client()
+                        .admin()
+                        .createTopic(NewTopic.builder("t")
+                                .assignment(List.of(List.of(1, 2)))
+                                .minIsr(2)
+                                .build());
+                follower.close();
+                var producer = leader.client()
+                        .producer(ProducerConfig.builder().acks(Acks.LEADER).build());
+                assertEquals(
+                        0, Await.value(producer.send("t", null, new byte[1])).offset());
+                stopped.close();
+            } finally {
+                follower.close();
+                leader.close();
+            }
+        } finally {
+            stopped.close();
+        }
+        CoordinationServer third = serve(3);
+        try (third;
+                Broker follower = start(2, uri)) {
+            Await.until(
+                    () -> "the partition to wait",
+                    () -> follower.client()
+                            .admin()
+                            .describeTopic("t")
+                            .partitions()
+                            .get(0)
+                            .offlineReason()
+                            .contains("acks LEADER"));
+            try (Broker leader = start(1, uri)) {
+                assertEquals(
+                        1,
+                        Await.value(leader.client().producer().send("t", null, new byte[1]))
+                                .offset());
+            }
+        }
     }
 
     // Broker 1 runs a member, broker 4 none, and members 2 and 3 run without brokers.

@@ -164,7 +164,7 @@ public final class BrokerAgents {
                     dependencies.nanoClock(),
                     conductor,
                     conductor::image,
-                    new LeaseRule(conductor.lease()::isValid, isContinuing),
+                    new LeaseRule(conductor.lease()::isValid, isContinuing, stores::isEmbedded),
                     counters,
                     handoff,
                     throttle,

@@ -11,6 +11,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.partition.Successors;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -45,8 +46,11 @@ public final class ControlledShutdown {
         /** The handover has started: stop proposing ISR changes and campaigning. */
         void leaving();
 
-        /** Makes this broker, as the leader of the state, prepare a handover. Returns who can replace it so far. */
-        Successors prepareHandover(PartitionId id, PartitionState state);
+        /**
+         * Makes this broker, as the leader of the state, prepare a handover. Returns who can replace it so far, or
+         * empty until the state lists the members that are behind (R14b).
+         */
+        Optional<Successors> prepareHandover(PartitionId id, PartitionState state);
 
         /** Stops serving and deregisters. Fails if the store does not confirm the removal. */
         CompletionStage<Void> end();
@@ -132,9 +136,9 @@ public final class ControlledShutdown {
     }
 
     /**
-     * Returns whether a registered member may lack records that this broker has acknowledged as the leader. Members of
-     * the ELR count too, because one is elected after this broker has deregistered. A partition without any registered
-     * member keeps accepting acks LEADER.
+     * Returns whether a member may lack records that this broker has acknowledged as the leader, unless it has stopped
+     * and is listed as behind. Members of the ELR count too, because one is elected after this broker has deregistered.
+     * A partition without any other member keeps accepting acks LEADER.
      */
     private boolean prepareHandovers(Replica self) {
         boolean isBehind = false;
@@ -143,12 +147,14 @@ public final class ControlledShutdown {
             if (partition == null || !partition.state().leader().equals(self)) {
                 continue;
             }
-            List<Integer> members = Successors.all(partition.state()).brokers().stream()
-                    .filter(broker -> view.broker(broker) != null)
-                    .toList();
+            List<Integer> members = Successors.all(partition.state()).brokers();
             if (!members.isEmpty()) {
-                isBehind |=
-                        !host.prepareHandover(id, partition.state()).brokers().containsAll(members);
+                List<Integer> registered = members.stream()
+                        .filter(broker -> view.broker(broker) != null)
+                        .toList();
+                isBehind |= host.prepareHandover(id, partition.state())
+                        .filter(successors -> successors.brokers().containsAll(registered))
+                        .isEmpty();
             }
         }
         return isBehind;

@@ -66,6 +66,10 @@ public final class StoreSwitch implements Coordination {
         return bound == null ? configured : bound.store();
     }
 
+    public boolean isEmbedded() {
+        return Store.isEmbedded(current().name());
+    }
+
     int brokerId() {
         return brokerId;
     }

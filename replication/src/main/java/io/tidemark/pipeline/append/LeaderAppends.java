@@ -116,6 +116,11 @@ final class LeaderAppends {
             event.fail(ErrorCode.NOT_LEADER, null);
         } else if (acks == AcksCode.LEADER && leader != null && leader.isHandingOver()) {
             event.fail(ErrorCode.NOT_LEADER, "the leader is handing the partition over; nothing was appended");
+        } else if (acks == AcksCode.LEADER && leader != null && leader.mustListElr()) {
+            event.fail(
+                    ErrorCode.NOT_LEADER,
+                    "the leader must first store which replicas are behind, which needs a majority of the embedded"
+                            + " ZooKeeper's members; nothing was appended");
         } else if (epoch != ProduceRequest.ANY && epoch < state.leaderEpoch()) {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (!lease.allows(acks, state)) {

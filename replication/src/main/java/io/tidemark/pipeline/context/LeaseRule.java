@@ -2,6 +2,7 @@ package io.tidemark.pipeline.context;
 
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.event.AcksCode;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
@@ -12,8 +13,9 @@ import java.util.function.LongPredicate;
  *
  * @param isValid tests whether the given incarnation's session is certainly still valid
  * @param continuesAcksAll whether acks ALL continues without a valid lease
+ * @param isStoreEmbedded tests whether the session is in an ensemble that the brokers run
  */
-public record LeaseRule(LongPredicate isValid, boolean continuesAcksAll) {
+public record LeaseRule(LongPredicate isValid, boolean continuesAcksAll, BooleanSupplier isStoreEmbedded) {
     /** Committing without a lease needs at least one follower that is still in this epoch. */
     private static final int MEMBERS_MIN = 2;
 

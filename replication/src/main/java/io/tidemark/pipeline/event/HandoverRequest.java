@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.event;
 
+import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.Successors;
@@ -12,8 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class HandoverRequest {
     public final PartitionId id;
 
+    /** Both parts hold for the partition epoch of the successors. */
+    public record Reply(Successors successors, AcceptedRecords accepted) {}
+
     /** Written by the lane. */
-    private volatile @Nullable Successors successors;
+    private volatile @Nullable Reply reply;
 
     /** Set by the conductor, and then cleared by the lane. */
     private volatile boolean isInFlight;
@@ -32,13 +36,13 @@ public final class HandoverRequest {
     }
 
     /** Returns the last reply, or null if the lane has not handled the request as the leader. */
-    public @Nullable Successors successors() {
-        return successors;
+    public @Nullable Reply reply() {
+        return reply;
     }
 
     public void handle(@Nullable PartitionLeader leader, long nowNs) {
         try {
-            successors = leader == null ? null : leader.prepareHandover(nowNs);
+            reply = leader == null ? null : new Reply(leader.prepareHandover(nowNs), leader.acceptedRecords());
         } finally {
             isInFlight = false;
         }

@@ -172,10 +172,13 @@ public final class ProgressStage {
 
     private void onProduce(ReplicationEvent event) {
         LanePartition partition = event.partition();
+        PartitionLeader leader = partition == null ? null : partition.progress.leader();
+        if (leader != null && event.code() == ErrorCode.NOT_LEADER && event.produce.acks() == AcksCode.LEADER) {
+            leader.onAcksLeaderRejected(nowNs);
+        }
         if (partition == null || !event.appendResult.hasGrown()) {
             return;
         }
-        PartitionLeader leader = partition.progress.leader();
         if (leader != null) {
             long nextOffset = event.appendResult.nextOffset();
             InboundConnection source = event.source();
@@ -486,6 +489,11 @@ public final class ProgressStage {
         @Override
         public boolean isIsrFrozen() {
             return context.lease().isLapsed(partition.append.self().incarnation());
+        }
+
+        @Override
+        public boolean isStoreEmbedded() {
+            return context.lease().isStoreEmbedded().getAsBoolean();
         }
 
         @Override

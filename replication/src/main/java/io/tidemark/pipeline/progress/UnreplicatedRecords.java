@@ -2,6 +2,7 @@ package io.tidemark.pipeline.progress;
 
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
 import io.tidemark.partition.Successors;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.state.LanePartition;
@@ -34,13 +35,17 @@ final class UnreplicatedRecords {
         }
     }
 
-    /** Call before a partition loses its role without a successor. Any member may be elected. */
+    /** Call before a partition loses its role without a successor. Any member may be elected, except by R14b. */
     void onStopped(LanePartition partition) {
         PartitionLeader leader = partition.progress.leader();
         if (leader != null) {
             long records = 0;
             for (int member : Successors.all(leader.state()).brokers()) {
-                records = Math.max(records, leader.unreplicatedAt(member));
+                boolean isRunning = leader.registrations()
+                        .contains(new Replica(member, leader.state().entryOf(member)));
+                if (isRunning || !leader.state().accepted().behind().contains(member)) {
+                    records = Math.max(records, leader.unreplicatedAt(member));
+                }
             }
             stopped.add(partition, records);
         }
@@ -59,7 +64,7 @@ final class UnreplicatedRecords {
             LOG.warn(
                     "Records that broker {} acknowledged with acks LEADER or NONE may be lost: it stops leading before"
                             + " every replica that can be elected has confirmed them; {}; if those replicas are"
-                            + " stopped, start this broker before them; if they are slow, raise close.timeout.ms",
+                            + " slow, raise close.timeout.ms; use acks ALL for records that must survive a failover",
                     brokerId,
                     stopped.drain());
         }

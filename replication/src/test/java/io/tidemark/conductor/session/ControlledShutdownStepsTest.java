@@ -150,11 +150,11 @@ class ControlledShutdownStepsTest {
     }
 
     @Test
-    void shouldNotPauseAPartitionWithoutAnotherRegisteredMember() {
+    void shouldNotPauseAPartitionWithoutAnotherMember() {
         Subject subject = subject();
         cluster.delete(MetadataKeys.brokerId(2));
         cluster.advance(Duration.ofMillis(100));
-        subject.see(Records.state(ONE, TWO, THREE).withIsr(List.of(ONE), List.of(TWO)));
+        subject.see(Records.state(ONE, TWO, THREE).withIsr(List.of(ONE), List.of()));
         CompletableFuture<Void> left = subject.leave();
         cluster.await("left", left::isDone);
 
@@ -287,9 +287,9 @@ class ControlledShutdownStepsTest {
         }
 
         @Override
-        public Successors prepareHandover(PartitionId id, PartitionState state) {
+        public Optional<Successors> prepareHandover(PartitionId id, PartitionState state) {
             handoverRequests++;
-            return areFollowersBehind ? Successors.none(state) : Successors.all(state);
+            return Optional.of(areFollowersBehind ? Successors.none(state) : Successors.all(state));
         }
 
         @Override

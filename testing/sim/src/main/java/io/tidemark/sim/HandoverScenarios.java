@@ -48,6 +48,28 @@ final class HandoverScenarios {
         demandKept(scenario, sent);
     }
 
+    // I-24: B stops first and returns first. A has restarted in between, and knows of the record only from the state.
+    @Setup(replicationFactor = 2)
+    void shouldWaitForTheLeaderThatStoppedLast(Scenario scenario) {
+        scenario.commit(1);
+        SimBroker a = scenario.leader();
+        SimBroker b = scenario.replica(0, a);
+        stop(scenario, b);
+        History.Sent sent = acknowledged(scenario);
+        stop(scenario, a);
+        scenario.restart(a);
+        scenario.runFor(SECOND_NS);
+        stop(scenario, a);
+
+        scenario.restart(b);
+        scenario.runFor(15 * SECOND_NS);
+        scenario.restart(a);
+
+        scenario.awaitIsrSize(2);
+        scenario.commit(1);
+        Scenario.demand("I-24", scenario.model().idAt(sent.offset) == sent.id, "is committed: " + sent);
+    }
+
     /** Returns the leader, once the controller is a broker that has no replica and so stays connected to it. */
     static SimBroker begin(Scenario scenario) {
         scenario.awaitFreeController();
