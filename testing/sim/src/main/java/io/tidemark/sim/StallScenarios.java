@@ -17,9 +17,9 @@ final class StallScenarios {
         scenario.awaitInSync(a, true);
     }
 
-    // L-19, F18: the first flush of a log needs several fsyncs, which together take longer than the session TTL.
-    @Setup(fsynced = true)
-    void shouldKeepLeadersWhileAFlushNeedsManySlowFsyncs(Scenario scenario) {
+    // L-19, F18: the first roll of a log makes its lane wait for several fsyncs, together longer than the session TTL.
+    void shouldKeepLeadersWhileARollNeedsManySlowFsyncs(Scenario scenario) {
+        scenario.send(1500);
         SlowDisks.check(scenario.cluster);
     }
 
