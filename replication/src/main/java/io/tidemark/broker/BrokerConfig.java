@@ -926,7 +926,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
 
         /**
          * Sets the number of logs that are recovered in parallel after an unclean shutdown, and closed in parallel at a
-         * clean one. 1 to 64; by default one per 4 MiB of {@code memory.bytes}. Key: {@code recovery.threads}.
+         * clean one. 1 to 64; by default up to one per MiB of {@code memory.bytes}. Key: {@code recovery.threads}.
          */
         public Builder recoveryThreads(int value) {
             return set(BrokerSetting.RECOVERY_THREADS, value);

@@ -15,7 +15,8 @@ final class MemoryDefaults {
 
     private static final long BYTES_PER_CONNECTION = 4 * 1024;
     private static final long BYTES_PER_TLS_CONNECTION = 12 * 1024;
-    private static final long BYTES_PER_RECOVERY_THREAD = 4L << 20;
+    private static final long BYTES_PER_RECOVERY_THREAD = 1L << 20;
+    private static final int RECOVERY_THREADS_MIN = 4;
     private static final int RECOVERY_THREADS_MAX = 64;
     private static final long REQUEST_BYTES_MAX = 512L << 20;
     private static final long CLEANER_BYTES_MAX = 128L << 20;
@@ -106,9 +107,10 @@ final class MemoryDefaults {
         return (int) Math.min(CLEANER_BYTES_MAX, MemoryShare.CLEANER.of(memoryBytes));
     }
 
-    /** Each thread may take 256 KiB of direct memory. */
+    /** Each thread may take 256 KiB of direct memory, and all together an eighth of its limit. */
     static int recoveryThreads(long memoryBytes) {
-        return (int) Math.min(RECOVERY_THREADS_MAX, memoryBytes / BYTES_PER_RECOVERY_THREAD);
+        long threads = Math.min(memoryBytes, NettyTransport.directMemoryMax() / 2) / BYTES_PER_RECOVERY_THREAD;
+        return (int) Math.max(RECOVERY_THREADS_MIN, Math.min(RECOVERY_THREADS_MAX, threads));
     }
 
     /** Replaces the values of the dependent settings whose names are not given. */
