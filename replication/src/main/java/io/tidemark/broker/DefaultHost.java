@@ -123,8 +123,8 @@ final class DefaultHost {
         String advice = hosts(config.coordination(), config.brokerId())
                 .filter(own -> !own.advertised().matches(LOOPBACK))
                 .map(own -> "host=" + own.bound() + " and advertised.host=" + own.advertised())
-                .orElse(
-                        "host (--host) to an address that they can reach, or to 127.0.0.1 if all brokers and clients run on this machine");
+                .orElse("host (--host) to an address that they can reach, or to 127.0.0.1 if all"
+                        + " brokers and clients run on this machine");
         return "broker " + config.brokerId() + " has a loopback address, which other machines cannot reach: host="
                 + config.host() + ", advertised.host=" + config.advertisedHost() + ", clusterHosts="
                 + LogText.escape(others) + "; set " + advice;

@@ -2,7 +2,6 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.EpochEnd;
-import io.tidemark.log.Eviction;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
@@ -20,7 +19,6 @@ import io.tidemark.wire.sbe.FetchRequestDecoder;
 import java.util.ArrayList;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The leader side of replication. Keeps an incremental fetch session per follower connection. Each fetch is checked for
@@ -536,59 +534,9 @@ public final class FetchService {
         int slice = 0;
         for (int i = 0; i < chosenCount; i++) {
             FetchEntry entry = chosen[i];
-            ServedPartition partition = entry.partition;
-            PartitionLeader leader = partition == null ? null : partition.leader();
-            long highWatermark = leader == null ? -1 : leader.highWatermark();
-            // Read first, so that the guard and the reply know of any eviction that has raised it.
-            long logStartOffset = partition == null ? -1 : partition.log.logStartOffset();
-            long partitionStart = partition == null ? -1 : partition.partitionStartOffset();
-            Eviction eviction =
-                    partition == null ? null : partition.log.replicaRetention().eviction();
-            if (partition != null && entry.discardsLog()) {
-                entry.code = EvictedRecords.guardRestart(partition, entry, entry.code);
-            }
-            entry.sentTombstoneLimit =
-                    partition == null ? 0 : partition.compaction().tombstoneLimit();
-            UUID topicId = entry.id.topicId();
-            group.next()
-                    .topicIdHigh(topicId.getMostSignificantBits())
-                    .topicIdLow(topicId.getLeastSignificantBits())
-                    .partition(entry.id.partition())
-                    .leaderEpoch(entry.leaderEpoch)
-                    .code(entry.code.code())
-                    .divergingEpoch(entry.divergingEpoch)
-                    .divergingEndOffset(entry.divergingEndOffset)
-                    .highWatermark(highWatermark)
-                    .logStartOffset(entry.code == ErrorCode.NONE ? partitionStart : logStartOffset)
-                    .partitionStartOffset(partitionStart)
-                    .evictionLimitBytes(eviction == null ? 0 : eviction.limitBytes())
-                    .tombstoneLimit(entry.sentTombstoneLimit)
-                    .removedBelow(partition == null ? 0 : partition.log.tombstonesRemovedBelow())
-                    .payloadLength(entry.payloadLength);
-            entry.sentHighWatermark = highWatermark;
-            entry.knownHighWatermark = highWatermark;
-            entry.sentLogStartOffset = partitionStart;
-            encodeAges(group, entry, entry.payloadLength > 0 ? slices[slice++] : null);
-            if (entry.payloadLength > 0) {
-                entry.sentDataAt = entry.fetchOffset;
-            }
+            PartitionReplies.encode(group, entry, entry.payloadLength > 0 ? slices[slice++] : null);
         }
         return reply;
-    }
-
-    private static void encodeAges(
-            FetchReplyEncoder.PartitionsEncoder reply, FetchEntry entry, @Nullable LogSlice batches) {
-        AgeReports.encodeNone(reply);
-        ServedPartition partition = entry.partition;
-        if (partition == null || entry.code != ErrorCode.NONE) {
-            return;
-        }
-        if (batches != null && entry.isCatchingUp()) {
-            AgeReports.encodeCopied(reply, partition.log, entry.fetchOffset, batches);
-        } else if (entry.ages.isPending()) {
-            entry.ages.encodeNext(reply, partition.log);
-            entry.session.queueOffsetUpdate(entry);
-        }
     }
 
     private void replyError(FetchSession session, ErrorCode code) {

@@ -75,8 +75,8 @@ final class ReplicaEvents implements ReplicaSink {
         LOG.error(
                 "Replica stays out of the ISR to keep records that its leader has deleted for a lower data.bytes.max,"
                         + " because that leader also lacks the records after them: partition={}, logEndOffset={},"
-                        + " leaderLogStartOffset={}, leaderLimitBytes={}; start a broker that has all records, or delete"
-                        + " the older ones from all brokers with"
+                        + " leaderLogStartOffset={}, leaderLimitBytes={}; start a broker that has all records, or"
+                        + " delete the older ones from all brokers with"
                         + " 'tidemark topic delete-records {} --partition {} --before {}'",
                 log.partition(),
                 log.logEndOffset(),

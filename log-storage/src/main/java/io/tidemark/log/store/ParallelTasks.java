@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 public final class ParallelTasks {
     private ParallelTasks() {}
 
-    /** Runs an action for each item and waits for all, ignoring interrupts. The caller runs those that get no thread. */
+    /** Runs an action for each item and waits, ignoring interrupts. The caller runs those that get no thread. */
     public static <T> void run(List<T> items, Executor executor, Consumer<T> action) {
         final Semaphore finished = new Semaphore(0);
         int started = 0;

@@ -69,7 +69,7 @@ public final class LaneFaults implements PartitionFaults {
         return false;
     }
 
-    /** A new partition state may end a rejected truncation, or make the only in-sync replica's corruption repairable. */
+    /** A new state may end a rejected truncation, or make the only in-sync replica's corruption repairable. */
     public void afterProgress(ReplicationEvent event) {
         LanePartition partition = event.partition();
         if (event.stateChange.state() != null && partition != null && partition.progress.role() != PartitionRole.NONE) {

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 
 /** Corrupts the files that can be rebuilt from the logs. */
 final class DerivedFiles {
-    private static final Pattern NAMES = Pattern.compile(
-            ".*\\.(index|timeindex|snapshot|ages)|leader-epoch-checkpoint|re(plication|covery-point)-offset-checkpoint");
+    private static final Pattern NAMES = Pattern.compile(".*\\.(index|timeindex|snapshot|ages)|leader-epoch-checkpoint"
+            + "|re(plication|covery-point)-offset-checkpoint");
 
     private DerivedFiles() {}
 

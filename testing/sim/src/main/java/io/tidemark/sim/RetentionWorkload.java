@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/** A client that writes more to one partition than some brokers may keep. {@link RetentionRules} checks the replicas. */
+/** A client that writes more to one partition than some brokers may keep. See {@link RetentionRules}. */
 final class RetentionWorkload extends SimProcess {
     static final String TOPIC = "bulk";
 

@@ -123,17 +123,22 @@ final class SimRun {
                 violation == null ? List.of() : cluster.world().trace().lines());
     }
 
-    private void play(SimCluster cluster, Nemesis nemesis) {
+    /** Chooses the settings with which the brokers start. */
+    private void configure(SimCluster cluster, boolean hasTransactions) {
         if (hasEmbeddedClients && new SplittableRandom(seed ^ 0x5eed0084L).nextBoolean()) {
             cluster.brokers().forEach(broker -> broker.rack = "r" + broker.id);
             cluster.clientRack = "r3";
         }
         cluster.hasMajorityRule = parameters.fsynced() && new SplittableRandom(seed ^ 0x5eed0090L).nextBoolean();
+        cluster.expiresIds = hasTransactions && new SplittableRandom(seed ^ 0x5eed07a1L).nextInt(3) == 0;
+        cluster.evictsIds = hasTransactions && new SplittableRandom(seed ^ 0x5eed07a2L).nextBoolean();
+    }
+
+    private void play(SimCluster cluster, Nemesis nemesis) {
         boolean hasTransactions = seed % 20 == 0
                 || seed % 20 == 14
                 || (parameters.lossy() && (seed % 20 == 2 || seed % 20 == 6 || seed % 20 == 18));
-        cluster.expiresIds = hasTransactions && new SplittableRandom(seed ^ 0x5eed07a1L).nextInt(3) == 0;
-        cluster.evictsIds = hasTransactions && new SplittableRandom(seed ^ 0x5eed07a2L).nextBoolean();
+        configure(cluster, hasTransactions);
         boolean hasLimits = RetentionWorkload.limitBrokers(cluster, seed);
         start(cluster);
         if (cluster.hasMajorityRule) {

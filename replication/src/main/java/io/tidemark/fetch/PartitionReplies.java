@@ -1,0 +1,68 @@
+package io.tidemark.fetch;
+
+import io.tidemark.log.Eviction;
+import io.tidemark.log.LogSlice;
+import io.tidemark.partition.PartitionLeader;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.sbe.FetchReplyEncoder;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the entry of one partition in a fetch reply, and notes what was sent. Owned by the progress stage. */
+final class PartitionReplies {
+    private PartitionReplies() {}
+
+    static void encode(FetchReplyEncoder.PartitionsEncoder group, FetchEntry entry, @Nullable LogSlice batches) {
+        ServedPartition partition = entry.partition;
+        PartitionLeader leader = partition == null ? null : partition.leader();
+        long highWatermark = leader == null ? -1 : leader.highWatermark();
+        // Read first, so that the guard and the reply know of any eviction that has raised it.
+        long logStartOffset = partition == null ? -1 : partition.log.logStartOffset();
+        long partitionStart = partition == null ? -1 : partition.partitionStartOffset();
+        Eviction eviction =
+                partition == null ? null : partition.log.replicaRetention().eviction();
+        if (partition != null && entry.discardsLog()) {
+            entry.code = EvictedRecords.guardRestart(partition, entry, entry.code);
+        }
+        entry.sentTombstoneLimit =
+                partition == null ? 0 : partition.compaction().tombstoneLimit();
+        UUID topicId = entry.id.topicId();
+        group.next()
+                .topicIdHigh(topicId.getMostSignificantBits())
+                .topicIdLow(topicId.getLeastSignificantBits())
+                .partition(entry.id.partition())
+                .leaderEpoch(entry.leaderEpoch)
+                .code(entry.code.code())
+                .divergingEpoch(entry.divergingEpoch)
+                .divergingEndOffset(entry.divergingEndOffset)
+                .highWatermark(highWatermark)
+                .logStartOffset(entry.code == ErrorCode.NONE ? partitionStart : logStartOffset)
+                .partitionStartOffset(partitionStart)
+                .evictionLimitBytes(eviction == null ? 0 : eviction.limitBytes())
+                .tombstoneLimit(entry.sentTombstoneLimit)
+                .removedBelow(partition == null ? 0 : partition.log.tombstonesRemovedBelow())
+                .payloadLength(entry.payloadLength);
+        entry.sentHighWatermark = highWatermark;
+        entry.knownHighWatermark = highWatermark;
+        entry.sentLogStartOffset = partitionStart;
+        encodeAges(group, entry, batches);
+        if (entry.payloadLength > 0) {
+            entry.sentDataAt = entry.fetchOffset;
+        }
+    }
+
+    private static void encodeAges(
+            FetchReplyEncoder.PartitionsEncoder reply, FetchEntry entry, @Nullable LogSlice batches) {
+        AgeReports.encodeNone(reply);
+        ServedPartition partition = entry.partition;
+        if (partition == null || entry.code != ErrorCode.NONE) {
+            return;
+        }
+        if (batches != null && entry.isCatchingUp()) {
+            AgeReports.encodeCopied(reply, partition.log, entry.fetchOffset, batches);
+        } else if (entry.ages.isPending()) {
+            entry.ages.encodeNext(reply, partition.log);
+            entry.session.queueOffsetUpdate(entry);
+        }
+    }
+}
