@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Keeps the methods for brokers on {@link Log} apart from those for applications. */
 class LogMethodsTest {
     private static final int APPLICATION_METHODS = 62;
-    private static final int BROKER_METHODS = 14;
+    private static final int BROKER_METHODS = 15;
     private static final String MARK = "For brokers: ";
     private static final Pattern METHOD = Pattern.compile("\n    public [^=(]*?(\\w+)\\(");
 

@@ -253,15 +253,15 @@ class LaneBarrierTest extends LaneFixture {
                 ErrorCode.UNSUPPORTED_VERSION, client.reply(ask(client, pid)).code());
     }
 
-    /** Cuts the last field from the request's only partition, and the last group. */
+    /** Cuts the later fields from the request's only partition, and the last group. */
     private static FakeNetwork.Sent inVersion1(FakeNetwork.Sent request) {
         byte[] current = request.header();
         int groupAt = MessageHeaderEncoder.ENCODED_LENGTH + FetchRequestDecoder.BLOCK_LENGTH;
-        int entryLength = FetchRequestDecoder.PartitionsDecoder.sbeBlockLength() - 1;
+        int entryLength = FetchRequestDecoder.PartitionsDecoder.hasReadersEncodingOffset();
         int entryEnd = groupAt + 4 + entryLength;
         MutableDirectBuffer old = Buffers.wrap(new byte[entryEnd + 4]);
         old.putBytes(0, current, 0, entryEnd);
-        old.putBytes(entryEnd, current, entryEnd + 1, 4);
+        old.putBytes(entryEnd, current, groupAt + 4 + FetchRequestDecoder.PartitionsDecoder.sbeBlockLength(), 4);
         old.putByte(groupAt, (byte) entryLength);
         new MessageHeaderEncoder().wrap(old, 0).version(1);
         return new FakeNetwork.Sent(old.byteArray(), request.payload());

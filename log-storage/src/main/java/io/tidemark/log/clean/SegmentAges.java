@@ -51,7 +51,11 @@ public final class SegmentAges {
 
     /** Dates all segments while a replica opens, so that it can report their ages without using the disk. */
     public void load(AgesFile saved) throws IOException {
+        file = saved;
         final LogView view = segments.view();
+        if (view.sizeBytes() == 0) {
+            return;
+        }
         for (int i = 0; i < view.segmentCount(); i++) {
             lastMs(view.segment(i));
         }
@@ -60,7 +64,6 @@ public final class SegmentAges {
                 backdate(entry.endOffset(), entry.timeMs());
             }
         }
-        file = saved;
     }
 
     /** Dates what was appended since the last call, and returns the size of the segment. */

@@ -297,7 +297,9 @@ public final class LogLoader {
             owners.progress().load();
             final OpenLog log = new OpenLog(owners, recovered, use.isShared(), listener);
             if (context.replicaLimits() != null) {
-                log.retention().eviction().load();
+                if (!found.isNew()) {
+                    log.retention().eviction().load();
+                }
                 log.retention()
                         .ages()
                         .load(new AgesFile(logDir, storeMetadata.identity().directoryId()));

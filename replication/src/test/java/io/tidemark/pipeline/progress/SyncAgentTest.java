@@ -48,12 +48,13 @@ class SyncAgentTest {
         requests.add(partition);
         requests.send();
         assertFalse(agent.offer(partition));
+        assertTrue(agent.isAwaited());
         // Eight results fill the ring, a ninth waits, and the agent pauses.
         assertEquals(9, agent.doWork());
         assertEquals(0, agent.doWork());
-        // The watchdog can see both the progress and the backlog.
+        // The watchdog sees the progress, and does not blame the disk while the agent waits for the lane.
         assertEquals(8, agent.replies());
-        assertTrue(agent.isAwaited());
+        assertFalse(agent.isAwaited());
         requests.send();
         for (int i = 0; i < 8; i++) {
             assertTrue(agent.offer(partition), "offer " + i);
