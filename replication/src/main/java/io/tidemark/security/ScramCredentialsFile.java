@@ -89,7 +89,7 @@ public final class ScramCredentialsFile {
                 }
                 lock.lock();
                 ScramUsers before = readOrCreate();
-                DurableFiles.replace(target, change.apply(before).getBytes(StandardCharsets.UTF_8));
+                DurableFiles.replace(target, change.apply(before).getBytes(StandardCharsets.UTF_8), false);
                 DurableFiles.forceDirectory(Objects.requireNonNull(target.getParent()));
                 return before.names();
             }

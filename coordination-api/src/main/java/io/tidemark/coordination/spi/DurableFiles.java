@@ -1,5 +1,7 @@
 package io.tidemark.coordination.spi;
 
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.Set;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -80,9 +82,10 @@ public final class DurableFiles {
      * Replaces the content of a user's file with a {@link #rename}. Symbolic links stay. On POSIX systems the file
      * keeps its owner, group and mode, and a new file gets mode 600.
      *
-     * @throws IOException if the caller may not give the new file these attributes; the old one is then unchanged
+     * @param mayTakeOver whether a caller who may not keep the owner and group becomes the owner. Otherwise such a call
+     *     fails, and the file is unchanged
      */
-    public static void replace(Path file, byte[] content) throws IOException {
+    public static void replace(Path file, byte[] content, boolean mayTakeOver) throws IOException {
         Path target = followLinks(file);
         // Nobody else can open a file in this directory, whatever its attributes are meanwhile.
         Path directory = Files.createTempDirectory(Objects.requireNonNull(target.getParent()), ".tidemark-");
@@ -90,7 +93,7 @@ public final class DurableFiles {
         try {
             boolean isPosix =
                     target.getFileSystem().supportedFileAttributeViews().contains("posix");
-            boolean keepsAccess = isPosix && Files.exists(target);
+            boolean keepsAccess = isPosix && (mayTakeOver ? Files.isReadable(target) : Files.exists(target));
             if (keepsAccess) {
                 // Java has no other way to pass on a Linux ACL.
                 Files.copy(target, temporary, StandardCopyOption.COPY_ATTRIBUTES);
@@ -102,7 +105,7 @@ public final class DurableFiles {
             }
             try (var channel = AsynchronousFileChannel.open(Files.write(temporary, content), WRITE)) {
                 if (keepsAccess) {
-                    keepAccess(target, temporary);
+                    keepAccess(target, temporary, mayTakeOver);
                 }
                 channel.force(true);
             }
@@ -114,20 +117,20 @@ public final class DurableFiles {
     }
 
     /** Checks and completes a copy of the attributes, which skips silently what the caller may not set. */
-    private static void keepAccess(Path from, Path to) throws IOException {
+    private static void keepAccess(Path from, Path to, boolean mayTakeOver) throws IOException {
         PosixFileAttributes old = Files.readAttributes(from, PosixFileAttributes.class);
         String mode = PosixFilePermissions.toString(old.permissions());
         // An owner outside the file's group cannot keep it, which is harmless if the group has everybody's rights.
         boolean groupMatters = !mode.substring(3, 6).equals(mode.substring(6));
         PosixFileAttributes copied = Files.readAttributes(to, PosixFileAttributes.class);
-        if (!copied.owner().equals(old.owner())
-                || (groupMatters && !copied.group().equals(old.group()))) {
+        boolean isKept = copied.owner().equals(old.owner()) && (!groupMatters || copied.group().equals(old.group()));
+if (!isKept && !mayTakeOver) {
             throw new IOException("this user cannot keep the file's owner and group, so the file is unchanged: file="
                     + from + ", owner=" + old.owner() + ", group=" + old.group()
                     + "; run the command as root, or as the owner with that group");
         }
-        if (!copied.permissions().equals(old.permissions())) {
-            Files.setPosixFilePermissions(to, old.permissions());
+        Set<PosixFilePermission> wanted = isKept ? old.permissions() : PosixFilePermissions.fromString("rw-------");
+if (!copied.permissions().equals(wanted)) { Files.setPosixFilePermissions(to, wanted);
         }
     }
 

@@ -13,7 +13,7 @@ public final class AtomicFile {
     public static void write(Path file, byte[] content) {
         try {
             if (!Files.exists(file) || Files.isRegularFile(file)) {
-                DurableFiles.replace(file, content);
+                DurableFiles.replace(file, content, true);
             } else {
                 Files.write(file, content);
             }
