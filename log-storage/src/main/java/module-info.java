@@ -10,7 +10,6 @@ module io.tidemark.log {
     exports io.tidemark.log;
     exports io.tidemark.log.io;
     // Not API. Tidemark's other jars use these, also from the class path.
-    exports io.tidemark.log.io.internal;
     exports io.tidemark.log.memory;
     exports io.tidemark.log.thread;
 

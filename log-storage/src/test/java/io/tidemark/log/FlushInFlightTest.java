@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileHandle;
 import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.log.io.internal.ForwardingFileHandle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

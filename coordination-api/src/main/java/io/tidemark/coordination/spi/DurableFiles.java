@@ -1,7 +1,5 @@
 package io.tidemark.coordination.spi;
 
-import java.nio.file.attribute.PosixFilePermission;
-import java.util.Set;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -15,9 +13,11 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Fsyncs and renames on Linux, macOS and Windows, for files outside the log. An interrupt affects none of the methods.
@@ -123,14 +123,16 @@ public final class DurableFiles {
         // An owner outside the file's group cannot keep it, which is harmless if the group has everybody's rights.
         boolean groupMatters = !mode.substring(3, 6).equals(mode.substring(6));
         PosixFileAttributes copied = Files.readAttributes(to, PosixFileAttributes.class);
-        boolean isKept = copied.owner().equals(old.owner()) && (!groupMatters || copied.group().equals(old.group()));
-if (!isKept && !mayTakeOver) {
+        boolean isKept = copied.owner().equals(old.owner())
+                && (!groupMatters || copied.group().equals(old.group()));
+        if (!isKept && !mayTakeOver) {
             throw new IOException("this user cannot keep the file's owner and group, so the file is unchanged: file="
                     + from + ", owner=" + old.owner() + ", group=" + old.group()
                     + "; run the command as root, or as the owner with that group");
         }
         Set<PosixFilePermission> wanted = isKept ? old.permissions() : PosixFilePermissions.fromString("rw-------");
-if (!copied.permissions().equals(wanted)) { Files.setPosixFilePermissions(to, wanted);
+        if (!copied.permissions().equals(wanted)) {
+            Files.setPosixFilePermissions(to, wanted);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.tidemark.log.io;
 
-import io.tidemark.log.io.internal.ForwardingFileHandle;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

@@ -3,7 +3,6 @@ package io.tidemark.log.io;
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.io.internal.ForwardingFileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -4,7 +4,6 @@ import io.tidemark.conductor.DiskProgress;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ForwardingFileSystem;
-import io.tidemark.log.io.internal.ForwardingFileHandle;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
@@ -45,7 +44,7 @@ public final class DiskCalls extends ForwardingFileSystem implements DiskProgres
     public FileHandle open(Path path, OpenMode mode) throws IOException {
         FileHandle file = super.open(path, mode);
         try {
-            return new ForwardingFileHandle(file, count);
+            return new CountedFile(file, count);
         } catch (OutOfMemoryError shortage) {
             // The caller must get the open file, even if its calls are not counted.
             return file;

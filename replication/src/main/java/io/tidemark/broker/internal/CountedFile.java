@@ -1,69 +1,57 @@
-package io.tidemark.log.io.internal;
+package io.tidemark.broker.internal;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.MappedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Passes every call to another handle, after an optional action. */
-public class ForwardingFileHandle implements FileHandle {
-    private final FileHandle file;
-    private final Runnable beforeCall;
-
-    public ForwardingFileHandle(FileHandle file) {
-        this(file, () -> {});
-    }
-
-    public ForwardingFileHandle(FileHandle file, Runnable beforeCall) {
-        this.file = file;
-        this.beforeCall = beforeCall;
-    }
-
+/** An open file whose calls count towards {@link DiskCalls}. */
+record CountedFile(FileHandle file, Runnable count) implements FileHandle {
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-        beforeCall.run();
+        count.run();
         return file.read(target, position);
     }
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-        beforeCall.run();
+        count.run();
         file.write(source, position);
     }
 
     @Override
     public long size() throws IOException {
-        beforeCall.run();
+        count.run();
         return file.size();
     }
 
     @Override
     public void truncate(long size) throws IOException {
-        beforeCall.run();
+        count.run();
         file.truncate(size);
     }
 
     @Override
     public void force() throws IOException {
-        beforeCall.run();
+        count.run();
         file.force();
     }
 
     @Override
     public void forceRange(MappedFile mapping, int length) throws IOException {
-        beforeCall.run();
+        count.run();
         file.forceRange(mapping, length);
     }
 
     @Override
     public MappedFile map(int size, boolean writable) throws IOException {
-        beforeCall.run();
+        count.run();
         return file.map(size, writable);
     }
 
     @Override
     public void close() throws IOException {
-        beforeCall.run();
+        count.run();
         file.close();
     }
 }
