@@ -570,6 +570,11 @@ public final class ConsumeService {
     }
 
     private void replyOutOfRange(ParkedConsume consume, Requester requester, ServedPartition partition) {
+        if (consume.fetchOffset < partition.log.logStartOffset() && EvictedRecords.awaitsLarger(partition)) {
+            encode(consume, partition, ErrorCode.NOT_LEADER, EvictedRecords.AWAITED);
+            send(requester);
+            return;
+        }
         ErrorCode code = partition.leader() == null || EvictedRecords.mayYield(partition)
                 ? ErrorCode.NOT_LEADER
                 : ErrorCode.OFFSET_OUT_OF_RANGE;

@@ -30,8 +30,8 @@ public final class FollowedPartition {
      */
     boolean isNewCopy;
 
-    /** The last leader epoch in which the log was reported to be behind an eviction. */
-    int reportedEpoch = -1;
+    /** The leader's log start when the log was last reported to be behind an eviction. */
+    long reportedStart = -1;
 
     boolean backingOff;
     long backOffUntilNs;

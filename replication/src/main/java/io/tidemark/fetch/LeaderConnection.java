@@ -454,8 +454,8 @@ final class LeaderConnection implements ConnectionHandler {
             Eviction eviction = evictionIn(p);
             ok = sink.onOutOfRange(partition, eviction);
             partition.isNewCopy |= ok && eviction.fromOffset() < eviction.toOffset();
-        } else if (code == ErrorCode.OFFSET_NOT_AVAILABLE && partition.reportedEpoch != partition.leaderEpoch) {
-            partition.reportedEpoch = partition.leaderEpoch;
+        } else if (code == ErrorCode.OFFSET_NOT_AVAILABLE && partition.reportedStart != p.logStartOffset()) {
+            partition.reportedStart = p.logStartOffset();
             sink.onBehindEviction(partition, evictionIn(p));
             ok = false;
         } else {

@@ -28,7 +28,7 @@ public interface ReplicaSink {
     /** Restarts the log at the leader's log start, where its eviction ends, and returns whether it did. */
     boolean onOutOfRange(FollowedPartition partition, Eviction ofLeader);
 
-    /** Called when the log could continue only by discarding records that the leader has evicted (R36). */
+    /** Called when the log could continue only without records that the leader has evicted (R36). */
     void onBehindEviction(FollowedPartition partition, Eviction ofLeader);
 
     /** Receives the leader's offsets from a reply without data. */

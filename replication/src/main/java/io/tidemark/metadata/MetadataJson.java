@@ -242,6 +242,9 @@ public final class MetadataJson {
                 json.writeNumberField("acceptedEnd", state.accepted().endOffset());
                 writeBrokers(json, "behind", state.accepted().behind());
             }
+            if (!state.largest().isEmpty()) {
+                writeBrokers(json, "largest", state.largest());
+            }
             if (!offlineReason.isEmpty()) {
                 json.writeStringField("offlineReason", offlineReason);
             }
@@ -278,7 +281,8 @@ public final class MetadataJson {
                 fields.has("yieldedBy") ? fields.replica("yieldedBy") : Replica.NONE,
                 fields.has("acceptedEnd")
                         ? new AcceptedRecords(fields.longField("acceptedEnd"), fields.brokers("behind"))
-                        : AcceptedRecords.NONE));
+                        : AcceptedRecords.NONE,
+                fields.has("largest") ? fields.brokers("largest") : List.of()));
     }
 
     public static byte[] encodeController(Replica controller) {

@@ -189,6 +189,7 @@ final class PartitionRebuild {
                 continued().map(PartitionState::target).orElse(List.of()),
                 summary.isLossDeclared() ? new RecordLoss(leaderEpoch, lossFrom) : earlierLoss,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                List.of());
     }
 }

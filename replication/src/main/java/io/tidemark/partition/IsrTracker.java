@@ -40,6 +40,9 @@ final class IsrTracker {
     private boolean registrationsKnown;
     private List<Replica> registrations = List.of();
     private @Nullable Successor successor;
+    /** The list to propose next, or null. The caller repeats it until it is stored. */
+    private @Nullable List<Integer> largest;
+
     private boolean isDiskFull;
     private boolean pausing;
     private long pauseUntilNs;
@@ -59,6 +62,7 @@ final class IsrTracker {
         this.epochStartOffset = epochStartOffset;
         this.lag = lag;
         this.stored = state;
+
         onStored(state, nowNs);
     }
 
@@ -162,6 +166,10 @@ final class IsrTracker {
         if (next == null && isDiskFull) {
             next = handedOver(logEndOffset);
         }
+        if (next == null && largest != null) {
+            next = stored.withLargest(largest);
+            largest = null;
+        }
         if (next == null && successor != null) {
             next = yielded(successor);
         }
@@ -200,6 +208,10 @@ final class IsrTracker {
         return other != null && stored.hasMinIsr() && other.canTakeOver(wanted.endOffset())
                 ? stored.withYieldTo(new Replica(other.broker(), other.incarnation()))
                 : null;
+    }
+
+    void onLargest(List<Integer> brokers) {
+        largest = brokers.equals(stored.largest()) ? null : brokers;
     }
 
     void onDiskFull(boolean isFull) {

@@ -265,6 +265,12 @@ public final class PartitionLeader {
         decide(tracker(), nowNs);
     }
 
+    /** Proposes to store which replicas have the highest size limit, unless the state says that already. */
+    public void onLargest(List<Integer> brokers, long nowNs) {
+        tracker().onLargest(brokers);
+        decide(tracker(), nowNs);
+    }
+
     /** An earlier leader may have acknowledged the records before this epoch. */
     private long acknowledgedEnd() {
         return Math.max(acceptedEnd(), highWatermark.epochStartOffset());

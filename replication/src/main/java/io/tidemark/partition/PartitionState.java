@@ -33,6 +33,7 @@ import java.util.function.UnaryOperator;
  * @param yieldedBy the last leader that has stepped down because it lacks evicted records (R36), or {@link
  *     Replica#NONE}
  * @param accepted which members lack records of acks LEADER or NONE
+ * @param largest the replicas with the highest size limit; empty if all limits are equal (R36)
  */
 public record PartitionState(
         List<Integer> assignment,
@@ -49,7 +50,8 @@ public record PartitionState(
         List<Integer> target,
         RecordLoss loss,
         Replica yieldedBy,
-        AcceptedRecords accepted) {
+        AcceptedRecords accepted,
+        List<Integer> largest) {
     public PartitionState {
         assignment = List.copyOf(assignment);
         adding = List.copyOf(adding);
@@ -57,6 +59,7 @@ public record PartitionState(
         target = List.copyOf(target);
         isr = List.copyOf(isr);
         elr = List.copyOf(elr);
+        largest = List.copyOf(largest);
         checkBrokers("assignment", assignment);
         checkBrokers("adding", adding);
         checkBrokers("removing", removing);
@@ -103,7 +106,8 @@ public record PartitionState(
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                List.of());
     }
 
     public int effectiveMinIsr() {
@@ -165,6 +169,12 @@ public record PartitionState(
         next.leader = successor;
         next.leaderEpoch++;
         next.yieldedBy = leader;
+        return next.build();
+    }
+
+    PartitionState withLargest(List<Integer> brokers) {
+        Draft next = new Draft(this);
+        next.largest = brokers;
         return next.build();
     }
 
@@ -388,6 +398,7 @@ public record PartitionState(
         private RecordLoss loss;
         private Replica yieldedBy;
         private AcceptedRecords accepted;
+        private List<Integer> largest;
 
         private Draft(PartitionState from) {
             durability = from.durability;
@@ -405,6 +416,7 @@ public record PartitionState(
             loss = from.loss;
             yieldedBy = from.yieldedBy;
             accepted = from.accepted;
+            largest = from.largest;
         }
 
         private PartitionState build() {
@@ -423,7 +435,8 @@ public record PartitionState(
                     target,
                     loss,
                     yieldedBy,
-                    accepted);
+                    accepted,
+                    largest);
         }
     }
 }

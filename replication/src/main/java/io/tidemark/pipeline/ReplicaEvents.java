@@ -74,7 +74,7 @@ final class ReplicaEvents implements ReplicaSink {
         Log log = ((LanePartition) followed.owner()).log;
         LOG.error(
                 "Replica stays out of the ISR to keep records that its leader has deleted for a lower data.bytes.max,"
-                        + " because that leader also lacks the records after them: partition={}, logEndOffset={},"
+                        + " and that this or another broker may still have: partition={}, logEndOffset={},"
                         + " leaderLogStartOffset={}, leaderLimitBytes={}; start a broker that has all records, or"
                         + " delete the older ones from all brokers with"
                         + " 'tidemark topic delete-records {} --partition {} --before {}'",
@@ -84,7 +84,7 @@ final class ReplicaEvents implements ReplicaSink {
                 ofLeader.limitBytes(),
                 log.partition().topic(),
                 log.partition().partition(),
-                Math.min(log.logEndOffset(), ofLeader.toOffset()));
+                ofLeader.toOffset());
     }
 
     @Override

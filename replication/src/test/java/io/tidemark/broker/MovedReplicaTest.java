@@ -223,7 +223,8 @@ class MovedReplicaTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                List.of());
         Txn txn = Txn.builder()
                 .update(entry.key(), MetadataJson.encode(old), entry.version())
                 .build();

@@ -106,6 +106,7 @@ final class Fixtures {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                List.of());
     }
 }

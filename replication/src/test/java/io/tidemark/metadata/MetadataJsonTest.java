@@ -47,7 +47,8 @@ class MetadataJsonTest {
             List.of(),
             RecordLoss.NONE,
             Replica.NONE,
-            AcceptedRecords.NONE);
+            AcceptedRecords.NONE,
+            List.of());
     private static final String STATE_JSON = "{\"assignment\":[1,2,3],\"adding\":[],\"removing\":[],\"target\":[],"
             + "\"leader\":{\"broker\":1,\"incarnation\":10},\"leaderEpoch\":4,\"partitionEpoch\":9,"
             + "\"isr\":[{\"broker\":1,\"incarnation\":10}],\"elr\":[{\"broker\":2,\"incarnation\":20}],"
@@ -198,7 +199,8 @@ class MetadataJsonTest {
                 PartitionState.targetOf(assignment, List.of(100), List.of(0)),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                List.of());
 
         assertEquals(state, MetadataJson.decodePartition(KEY, MetadataJson.encode(state)));
     }

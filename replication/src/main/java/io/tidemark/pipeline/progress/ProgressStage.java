@@ -153,6 +153,7 @@ public final class ProgressStage {
                 PartitionLeader leader = leading.get(i).progress.leader();
                 if (leader != null) {
                     leader.tick(nowNs);
+                    EvictedRecords.listLargest(leading.get(i).served, leader, nowNs);
                     EvictedRecords.yieldLeadership(leading.get(i).served, nowNs);
                     if (leading.get(i).served.advanceTombstoneLimit(leader.state())) {
                         fetches.onOffsetUpdate(leading.get(i).served);
@@ -228,6 +229,7 @@ public final class ProgressStage {
         int requested = event.offsets.leaderEpoch();
         // Read before the check for an eviction, which could otherwise raise it in between.
         long logStartOffset = partition.log.logStartOffset();
+        boolean awaitsLarger = EvictedRecords.awaitsLarger(partition.served);
         if (requested != ANY_EPOCH && requested > epoch) {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (leader == null) {
@@ -236,10 +238,14 @@ public final class ProgressStage {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (leader.endOffsetForClients() == PartitionLeader.NO_OFFSET
                 || EvictedRecords.mayYield(partition.served)
+                || (awaitsLarger && event.offsets.findTimestamp() >= 0)
                 || context.lease().isLapsed(partition.append.self().incarnation())) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else {
-            event.offsetsResult.accepted(logStartOffset, leader.endOffsetForClients(), epoch);
+            event.offsetsResult.accepted(
+                    awaitsLarger ? partition.served.partitionStartOffset() : logStartOffset,
+                    leader.endOffsetForClients(),
+                    epoch);
             offsetLookup.find(event, partition, leader.state());
         }
     }

@@ -3,8 +3,14 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /** Retention on brokers with unequal size limits (R36), and on replicas that move (R37). */
 final class RetentionScenarios {
@@ -38,6 +44,31 @@ final class RetentionScenarios {
 
         bulk.deleteRecords(bulk.logStart(bulk.leader()));
         bulk.finish();
+    }
+
+    // D-15: the small broker leads alone, and a large one returns with an empty disk before the other.
+    void shouldWaitForTheEvictedRecordsOfAnAbsentReplica(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        SimBroker small = scenario.cluster.broker(1);
+        SimBroker complete = scenario.cluster.broker(2);
+        SimBroker replaced = scenario.cluster.broker(3);
+        limit(scenario, bulk, small, LIMIT_BYTES);
+        bulk.commit(200);
+        scenario.kill(complete);
+        scenario.replaceDisk(replaced);
+        scenario.await("the small leader", () -> bulk.leader() == small);
+
+        Consumer consumer = bulk.client.consumer(ConsumerConfig.builder().build());
+        consumer.assign(RetentionWorkload.TOPIC);
+        consumer.seekToBeginning();
+        List<ConsumedRecord> read = new ArrayList<>();
+        BooleanSupplier hasRead = () -> read.addAll(consumer.poll(Duration.ZERO));
+        demand("D-15", !scenario.cluster.await(3 * SECOND_NS, hasRead), "the consumer waits");
+
+        scenario.restart(complete);
+        scenario.await("records", hasRead);
+        bulk.finish();
+        demand("D-15", read.get(0).offset() == 0 && bulk.logStart(replaced) == 0, "no record is skipped");
     }
 
     // L-04: the same with equal limits needs no operator, and moves no leader.
