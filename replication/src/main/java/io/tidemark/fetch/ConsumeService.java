@@ -570,15 +570,13 @@ public final class ConsumeService {
     }
 
     private void replyOutOfRange(ParkedConsume consume, Requester requester, ServedPartition partition) {
-        if (consume.fetchOffset < partition.log.logStartOffset() && EvictedRecords.awaitsLarger(partition)) {
-            encode(consume, partition, ErrorCode.NOT_LEADER, EvictedRecords.AWAITED);
-            send(requester);
-            return;
-        }
-        ErrorCode code = partition.leader() == null || EvictedRecords.mayYield(partition)
+        boolean isAwaited =
+                consume.fetchOffset < partition.log.logStartOffset() && EvictedRecords.awaitsLarger(partition);
+        ErrorCode code = isAwaited || partition.leader() == null || EvictedRecords.mayYield(partition)
                 ? ErrorCode.NOT_LEADER
                 : ErrorCode.OFFSET_OUT_OF_RANGE;
-        replyEmpty(consume, requester, partition, code);
+        encode(consume, partition, code, isAwaited ? EvictedRecords.AWAITED : code.text());
+        send(requester);
     }
 
     private void replyEmpty(
