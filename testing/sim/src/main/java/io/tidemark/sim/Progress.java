@@ -7,12 +7,14 @@ import java.util.function.BooleanSupplier;
 /**
  * Tells a slow cluster from a stalled one. The cluster makes progress when it commits records, or when a replica copies
  * committed records beyond the highest offset that it has reached during this wait. A replica that truncates its log
- * and copies the same records again makes no progress, and neither does a leader that appends without committing.
+ * and copies the same records again makes no progress, and neither does a leader that appends without committing. A
+ * consumer that reads further than before also counts.
  */
 final class Progress {
     private final SimCluster cluster;
     private final Map<Mirror, Long> highestCopied = new HashMap<>();
     private final Map<PartitionModel, Long> highestCommitted = new HashMap<>();
+    private final Map<SimClient, Long> highestRead = new HashMap<>();
     private boolean hasAdvanced;
 
     Progress(SimCluster cluster) {
@@ -38,6 +40,14 @@ final class Progress {
     private void observe() {
         Map<Integer, PartitionModel> models = cluster.oracle().models();
         models.values().forEach(model -> raise(highestCommitted, model, model.committedEnd()));
+        for (SimClient client : cluster.allClients()) {
+            if (client.isWorking()) {
+                raise(
+                        highestRead,
+                        client,
+                        models.keySet().stream().mapToLong(client::positionOf).sum());
+            }
+        }
         for (SimBroker broker : cluster.brokers()) {
             for (Mirror mirror : cluster.oracle().mirrors(broker.id)) {
                 PartitionModel model = models.get(mirror.partition);

@@ -40,6 +40,13 @@ final class SimLoader implements Agent, Executor {
             SimProcess.SimAgent added = process.add(loader, loader::park);
             loader.agent = added;
             added.start();
+        } else {
+            // The lane runs each load itself, but may still learn of its failure in a later step.
+            Executor inline = load -> {
+                load.run();
+                process.oracle().failures().onLoad(process);
+            };
+            process.broker.lanes().forEach(lane -> lane.loadOn(inline));
         }
     }
 
