@@ -67,6 +67,7 @@ final class ProgressTest {
     @Test
     void shouldGiveUpOnALeaderThatAppendsWithoutCommitting(Scenario scenario) {
         scenario.commit(1);
+        scenario.await("the read", () -> scenario.client.positionOf(0) == 1);
         SimBroker leader = scenario.leader();
         scenario.isolate(leader);
         long startNs = scenario.cluster.world().scheduler().nowNs();
