@@ -747,7 +747,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
 
         /**
          * Sets the behaviour of leaders while the coordination service is unreachable. Default {@link
-         * OnCoordinationLoss#STOP}. Use the same value on all brokers. Key: {@code on.coordination.loss}.
+         * OnCoordinationLoss#CONTINUE_ACKS_ALL}. Use the same value on all brokers. Key: {@code on.coordination.loss}.
          */
         public Builder onCoordinationLoss(OnCoordinationLoss value) {
             return set(BrokerSetting.ON_COORDINATION_LOSS, value);

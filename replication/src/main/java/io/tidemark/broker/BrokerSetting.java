@@ -120,7 +120,7 @@ record BrokerSetting<T>(
     static final BrokerSetting<Long> REPLICATION_THROTTLE_BYTES =
             limit("replicationThrottleBytes", "replication.throttle.bytes", 1);
     static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS =
-            choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.STOP);
+            choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.CONTINUE_ACKS_ALL);
     static final BrokerSetting<Integer> MIN_ISR = integer("minIsr", "min.isr", 2, 1, 100);
     static final BrokerSetting<Integer> DEFAULT_PARTITIONS = integer(
             "defaultPartitions", "num.partitions", TopicCreation.PARTITIONS_DEFAULT, 1, TopicCreation.PARTITIONS_MAX);
