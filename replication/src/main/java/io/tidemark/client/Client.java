@@ -106,9 +106,21 @@ public interface Client extends AutoCloseable {
         throw Unimplemented.method(Client.class, "listen", this);
     }
 
-    /** Returns the status of each listener of this client that has not been closed. Never blocks. */
+    /** Returns the status of each listener of this client that is neither closed nor stopped. Never blocks. */
     default List<ListenerStatus> listeners() {
         return List.of();
+    }
+
+    /**
+     * Sends back the {@linkplain DeadLetter dead letters} that a topic has now, and deletes each once its copy is
+     * stored. Blocks until that is done. Concurrent calls for one topic can send a record twice.
+     *
+     * @return the number of records sent
+     * @throws AuthorizationException if the client may not read or delete the dead letters; nothing was sent then
+     * @throws TidemarkException at the first record that is not a dead letter, or cannot be sent or deleted
+     */
+    default long resendDeadLetters(String topic, ResendOptions options) {
+        throw Unimplemented.method(Client.class, "resendDeadLetters", this);
     }
 
     /** Returns the admin interface, which is valid until the client is closed. */

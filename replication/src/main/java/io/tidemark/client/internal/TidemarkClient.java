@@ -12,6 +12,7 @@ import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.ResendOptions;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.Topic;
 import io.tidemark.client.internal.admin.ClientAdmin;
@@ -23,6 +24,7 @@ import io.tidemark.client.internal.agent.MetadataCall;
 import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.client.internal.consumer.Consumers;
 import io.tidemark.client.internal.listener.Listeners;
+import io.tidemark.client.internal.listener.Resend;
 import io.tidemark.client.internal.producer.HostMemory;
 import io.tidemark.client.internal.producer.Producers;
 import io.tidemark.log.thread.Headroom;
@@ -181,6 +183,11 @@ public final class TidemarkClient implements Client {
     @Override
     public List<ListenerStatus> listeners() {
         return listeners.statuses();
+    }
+
+    @Override
+    public long resendDeadLetters(String topic, ResendOptions options) {
+        return new Resend(this, topic, options).run(() -> false);
     }
 
     @Override

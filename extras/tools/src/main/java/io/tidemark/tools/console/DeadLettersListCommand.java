@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
+import io.tidemark.client.internal.listener.StoredRecords;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.ClientCommand;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.console;
+package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
@@ -6,20 +6,19 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetReset;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.tools.system.CommandFailure;
-import io.tidemark.tools.system.Machine;
+import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** Reads the committed records that a topic has now, one partition after the other. */
-final class StoredRecords {
+public final class StoredRecords {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
-    private static final long SILENCE_SECONDS = 60;
+    private static final int EMPTY_POLLS_MAX = 600;
     private static final int RECORDS_PER_POLL = 500;
 
     private StoredRecords() {}
@@ -29,7 +28,7 @@ final class StoredRecords {
      *
      * @param action returns whether it wants more
      */
-    static void read(Client client, String topic, long max, Predicate<List<ConsumedRecord>> action) {
+    public static void read(Client client, String topic, long max, Predicate<List<ConsumedRecord>> action) {
         ConsumerConfig config = ConsumerConfig.builder()
                 .isolationLevel(IsolationLevel.READ_COMMITTED)
                 .autoOffsetReset(OffsetReset.EARLIEST)
@@ -62,14 +61,16 @@ final class StoredRecords {
     /** Polls until the position has moved, which markers can cause without a record. */
     private static List<ConsumedRecord> next(Consumer consumer, TopicPartition name) {
         long position = consumer.position(name);
-        long startNs = Machine.nanoTime();
-        while (Machine.nanoTime() - startNs < TimeUnit.SECONDS.toNanos(SILENCE_SECONDS)) {
+        for (int polls = 0; polls < EMPTY_POLLS_MAX; polls++) {
             List<ConsumedRecord> records = consumer.poll(POLL_TIMEOUT);
             if (consumer.position(name) != position) {
                 return records;
             }
         }
-        throw new CommandFailure("timed out reading: partition=" + name + ", offset=" + position
-                + "; check its leader with 'topic describe'");
+        throw new TidemarkException(
+                ErrorCode.REQUEST_TIMED_OUT,
+                "timed out reading: partition=" + name + ", offset=" + position
+                        + "; check its leader with 'topic describe'",
+                null);
     }
 }
