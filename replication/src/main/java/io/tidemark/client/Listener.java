@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -21,6 +22,33 @@ import java.util.function.UnaryOperator;
 public interface Listener extends AutoCloseable {
     /** Returns a snapshot of the state. Never blocks. */
     ListenerStatus status();
+
+    /**
+     * Begins no further attempt until {@link #resume}, and returns at once. The listener keeps its partitions. A pause
+     * lasts through rebalances, and through a stop and a start.
+     */
+    default void pause() {
+        throw Unimplemented.method(Listener.class, "pause", this);
+    }
+
+    /** Ends a pause, if there is one. */
+    default void resume() {
+        throw Unimplemented.method(Listener.class, "resume", this);
+    }
+
+    /** Like {@link #close}, but {@link #start} can follow. */
+    default void stop() {
+        throw Unimplemented.method(Listener.class, "stop", this);
+    }
+
+    /**
+     * Makes a stopped listener join its group, and returns at once. Its counts start at zero. Does nothing if it runs.
+     *
+     * @throws ClientClosedException if the listener or its client is closed
+     */
+    default void start() {
+        throw Unimplemented.method(Listener.class, "start", this);
+    }
 
     /**
      * Lets running handlers finish within the {@linkplain Builder#stopTimeout stop timeout}, commits, and leaves the
@@ -55,6 +83,47 @@ public interface Listener extends AutoCloseable {
          */
         Builder<T> attempts(int count, Duration backoff);
 
+        /** Like {@link #attempts(int, Duration)}, and keeps the backoff. */
+        default Builder<T> attempts(int count) {
+            throw Unimplemented.method(Builder.class, "attempts", this);
+        }
+
+        /** Like {@link #attempts(int, Duration)}, and keeps the count. */
+        default Builder<T> backoff(Duration backoff) {
+            throw Unimplemented.method(Builder.class, "backoff", this);
+        }
+
+        /**
+         * Adds a rule for errors that the record has not caused, such as those of a database that is down. They use no
+         * attempt and never make a dead letter. The partition waits, and is reported as stuck.
+         *
+         * <p>A rule is given what the handler or the codec has thrown, and each of its causes. Of the rules that match,
+         * the one added last decides. A rule that throws does not match.
+         */
+        default Builder<T> temporaryIf(Predicate<? super Throwable> rule) {
+            throw Unimplemented.method(Builder.class, "temporaryIf", this);
+        }
+
+        /** Like {@link #temporaryIf}, for a type and its subtypes. */
+        default Builder<T> temporaryError(Class<? extends Throwable> type) {
+            return temporaryIf(type::isInstance);
+        }
+
+        /** Like {@link #temporaryIf}, for errors that a retry would only repeat. They skip the remaining attempts. */
+        default Builder<T> finalIf(Predicate<? super Throwable> rule) {
+            throw Unimplemented.method(Builder.class, "finalIf", this);
+        }
+
+        /** Like {@link #finalIf}, for a type and its subtypes. */
+        default Builder<T> finalError(Class<? extends Throwable> type) {
+            return finalIf(type::isInstance);
+        }
+
+        /** With false, the new listener is stopped until {@link Listener#start}. Default: true. */
+        default Builder<T> autoStart(boolean starts) {
+            throw Unimplemented.method(Builder.class, "autoStart", this);
+        }
+
         /**
          * Sends a record to this topic as a {@link DeadLetter} after its last attempt, or at once if it cannot be
          * decoded. The listener creates the topic when it first needs it. By default no record is ever skipped.
@@ -78,7 +147,8 @@ public interface Listener extends AutoCloseable {
 
         /**
          * Changes the settings of the listener's consumer, which by default reads committed records. The listener
-         * overrides the group id and automatic commits.
+         * overrides the group id and automatic commits. An attempt that outlasts {@code maxPollInterval} is reported as
+         * stuck, and no longer counts as one of the workers.
          */
         Builder<T> consumer(UnaryOperator<ConsumerConfig.Builder> change);
 
@@ -89,5 +159,14 @@ public interface Listener extends AutoCloseable {
          * @throws ClientClosedException if the client is closed
          */
         Listener start(MessageHandler<T> handler);
+
+        /**
+         * Like {@link #start}, for a handler of batches. The listener does not wait for a batch to fill.
+         *
+         * @param sizeMax the most records in a batch: 1 to 100,000
+         */
+        default Listener startBatches(int sizeMax, BatchHandler<T> handler) {
+            throw Unimplemented.method(Builder.class, "startBatches", this);
+        }
     }
 }

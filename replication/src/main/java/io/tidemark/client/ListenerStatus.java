@@ -12,6 +12,7 @@ import java.util.List;
  * @param failures what it currently fails at, with at most one record of each partition
  * @param handled the number of records whose handler has returned, and whose sends are stored
  * @param deadLetters the number of dead letters that it has stored
+ * @param isPaused whether the application has paused it
  */
 public record ListenerStatus(
         String topic,
@@ -20,7 +21,20 @@ public record ListenerStatus(
         List<Integer> partitions,
         List<Failure> failures,
         long handled,
-        long deadLetters) {
+        long deadLetters,
+        boolean isPaused) {
+    /** Creates the status of a listener that is not paused. */
+    public ListenerStatus(
+            String topic,
+            String group,
+            State state,
+            List<Integer> partitions,
+            List<Failure> failures,
+            long handled,
+            long deadLetters) {
+        this(topic, group, state, partitions, failures, handled, deadLetters, false);
+    }
+
     /** What a listener is doing. */
     public enum State {
         /** It waits for its first assignment, or for the end of a rebalance. */
@@ -31,7 +45,7 @@ public record ListenerStatus(
         STUCK,
         /** It has ended, because its client has failed or its embedded broker has stopped. */
         FAILED,
-        /** It was closed. */
+        /** It was closed or stopped, or has not been started. */
         CLOSED
     }
 

@@ -17,7 +17,7 @@ public interface Message<T> {
     /** Returns the record with its position, headers and bytes. Do not change its arrays. */
     ConsumedRecord record();
 
-    /** Returns 1 for the first attempt at this record, and one more for each retry in this listener. */
+    /** Returns 1 for the first attempt at this record, and one more for each attempt that it has used. */
     int attempt();
 
     /** Returns whether the listener stores what {@link #send} is given in one transaction with the offset. */
@@ -40,7 +40,7 @@ public interface Message<T> {
      * Listener.Builder#transactional() one transaction}.
      *
      * @param record is not copied, so do not change its arrays or headers afterwards
-     * @throws IllegalStateException if the handler has returned, or has sent more than 16 MiB for this message
+     * @throws IllegalStateException if the handler has returned, or has sent more than 16 MiB in this call
      */
     void send(ProducerRecord record);
 }

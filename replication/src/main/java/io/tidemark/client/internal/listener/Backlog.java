@@ -30,7 +30,7 @@ final class Backlog {
 
     private long turnBytes;
     private volatile @Nullable Turn turn;
-    private long turnStartNs;
+    private boolean isOverdueLogged;
     private volatile @Nullable Retry retry;
     private volatile @Nullable TidemarkException readFailure;
     private boolean isPaused;
@@ -38,8 +38,13 @@ final class Backlog {
     /** Whether the consumer has passed a marker, which no transaction of this listener has committed yet. */
     private boolean hasSkipped;
 
-    /** Below this offset each record gets its own turn, to find the one whose send is rejected. */
-    private long singleBelow;
+    /** Below this offset a turn has at most {@link #splitSize} records, to find the one that fails. */
+    private long splitBelow;
+
+    private int splitSize;
+
+    /** Null until the committed offset's metadata is read. The partition gets no turn or commit before that. */
+    private @Nullable CrashSearch search;
 
     Backlog(TopicPartition name, ListenerSettings settings) {
         this.name = name;
@@ -59,8 +64,38 @@ final class Backlog {
         return turn;
     }
 
-    long turnStartNs() {
-        return turnStartNs;
+    boolean needsCommitted() {
+        return search == null;
+    }
+
+    void onCommittedRead(@Nullable OffsetAndMetadata committed, ListenerReport report, long nowNs) {
+        search = new CrashSearch(settings, committed, nowNs);
+        if (committed != null && search.crashesAt(committed.offset()) > 0) {
+            final Retry crashed = search.retryAt(committed.offset(), nowNs);
+            retry = crashed;
+            report.onFailed(name, crashed, nowNs);
+        }
+    }
+
+    /** Returns whether the next turn must run in {@link Isolation}. */
+    boolean isSuspect() {
+        return search != null
+                && !records.isEmpty()
+                && !isDead()
+                && search.crashesAt(records.get(0).offset()) > 0;
+    }
+
+    private boolean isDead() {
+        final Retry waiting = retry;
+        return waiting != null && waiting.isDead(settings);
+    }
+
+    /** Logs an overdue turn once. */
+    void onOverdue(Turn running, ListenerReport report, long nowNs) {
+        if (!isOverdueLogged) {
+            isOverdueLogged = true;
+            report.onOverdue(running.asFailure(nowNs), nowNs);
+        }
     }
 
     @Nullable
@@ -108,7 +143,7 @@ final class Backlog {
     }
 
     boolean isReady(long nowNs) {
-        return turn == null && (hasSkipped || !records.isEmpty()) && !isBackingOff(nowNs);
+        return turn == null && search != null && (hasSkipped || !records.isEmpty()) && !isBackingOff(nowNs);
     }
 
     /** Pauses the partition when its backlog has reached the limit, and resumes it at half of that. */
@@ -147,48 +182,79 @@ final class Backlog {
 
     /** The consumer has resumed the partition. */
     void onAssigned() {
+        search = settings.deadLetters() == null ? new CrashSearch(settings, null, 0) : null;
         isPaused = false;
         readFailure = null;
     }
 
-    /** Returns the offset to commit, given the consumer's position. */
-    OffsetAndMetadata committable(OffsetAndMetadata position) {
-        final Turn running = turn;
-        if (running != null && !running.isAbandoned()) {
-            return new OffsetAndMetadata(running.uncommittableOffset());
+    /**
+     * Returns the offset to commit, given the consumer's position, or null if the committed one must stay.
+     *
+     * @param isLast whether the partition is about to be revoked. A transactional listener asks only then
+     */
+    @Nullable
+    OffsetAndMetadata committable(OffsetAndMetadata position, boolean isLast) {
+        if (search == null) {
+            return null;
         }
-        return records.isEmpty()
-                ? position
-                : new OffsetAndMetadata(records.get(0).offset());
+        final Turn running = turn;
+        if (running == null || running.isAbandoned()) {
+            final OffsetAndMetadata next = records.isEmpty()
+                    ? position
+                    : new OffsetAndMetadata(records.get(0).offset());
+            return with(next, isLast ? search.lastMetadata(next.offset(), !records.isEmpty()) : search.metadata());
+        }
+        if (running.records().isEmpty() || (settings.isTransactional() && !running.preventCommit())) {
+            return null;
+        }
+        final long offset = running.uncommittableOffset();
+        if (isLast && !running.isExiting()) {
+            return new OffsetAndMetadata(offset, search.lastMetadata(offset, true));
+        }
+        final CrashSearch.Mark mark = running.mark();
+        return new OffsetAndMetadata(
+                offset, mark == null ? search.metadata() : mark.position().metadata());
+    }
+
+    private static OffsetAndMetadata with(OffsetAndMetadata position, String metadata) {
+        return new OffsetAndMetadata(position.offset(), position.leaderEpoch(), metadata);
     }
 
     /** Begins a turn. A transactional listener passes its consumer's positions. */
     Turn beginTurn(Turn.Context context, @Nullable GroupPositions positions, long nowNs) {
-        final List<ConsumedRecord> taken = take();
+        final CrashSearch marks = Objects.requireNonNull(search);
+        final List<ConsumedRecord> taken = take(marks, nowNs);
+        final long last = taken.isEmpty() ? -1 : taken.get(taken.size() - 1).offset();
         GroupPositions end = null;
         if (positions != null) {
             final boolean takesAll = records.isEmpty();
             // The position also covers the markers and aborted records after the last record.
             OffsetAndMetadata next = takesAll ? positions.offsets().get(name) : null;
             if (next == null && !taken.isEmpty()) {
-                next = new OffsetAndMetadata(taken.get(taken.size() - 1).offset() + 1);
+                next = new OffsetAndMetadata(last + 1);
             }
-            end = positions.withOffsets(next == null ? Map.of() : Map.of(name, next));
+            end = positions.withOffsets(next == null ? Map.of() : Map.of(name, with(next, marks.metadata())));
             hasSkipped &= !takesAll;
         }
-        final Turn begun = new Turn(context, taken, taken.isEmpty() ? null : retry, end);
-        turnStartNs = nowNs;
+        final CrashSearch.Mark mark =
+                taken.isEmpty() || isDead() ? null : marks.begin(taken.get(0).offset(), last, nowNs);
+        final Turn begun = new Turn(context, taken, taken.isEmpty() ? null : retry, end, mark, nowNs);
+        isOverdueLogged = false;
         turn = begun;
         return begun;
     }
 
-    private List<ConsumedRecord> take() {
+    private List<ConsumedRecord> take(CrashSearch marks, long nowNs) {
         if (!records.isEmpty()) {
             final long offset = records.get(0).offset();
             forgetRetryUnlessAt(offset);
-            if (retry != null || offset < singleBelow) {
-                turnBytes = RecordSizes.of(records.get(0));
-                return List.of(records.remove(0));
+            final int splitMax = offset < splitBelow ? splitSize : Integer.MAX_VALUE;
+            final int count = retry != null ? 1 : Math.min(splitMax, marks.recordsMax(offset, nowNs));
+            if (count < records.size()) {
+                final List<ConsumedRecord> first = new ArrayList<>(records.subList(0, count));
+                records.subList(0, count).clear();
+                turnBytes = first.stream().mapToLong(RecordSizes::of).sum();
+                return first;
             }
         }
         final List<ConsumedRecord> all = records;
@@ -214,23 +280,40 @@ final class Backlog {
             report.onFinished(name, finished, ended.isDeadLetter() ? previous : null, nowNs);
         }
         final Throwable sendFailure = ended.sendFailure();
-        final Throwable thrown = ended.handlerFailure();
+        final Attempts<?> attempts = ended.attempts();
+        final Throwable thrown = attempts.error();
+        if (sendFailure == null && ended.mark() != null) {
+            Objects.requireNonNull(search).onMarkStored();
+        }
         if (sendFailure != null && !unfinished.isEmpty()) {
-            final boolean isRejected = !ended.isDeadLetter() && Outputs.isRejectedRecord(sendFailure);
+            final boolean isRejected =
+                    ended.hasSent() && !ended.isDeadLetter() && Outputs.isRejectedRecord(sendFailure);
             if (isRejected && ended.records().size() > 1) {
-                singleBelow = ended.lastOffset() + 1;
+                split(unfinished.size(), 1);
             } else {
-                fail(isRejected ? Retry.Cause.HANDLER : Retry.Cause.OUTAGE, sendFailure, report, nowNs);
+                fail(isRejected ? Retry.Cause.HANDLER : Retry.Cause.OUTAGE, sendFailure, ended, report, nowNs);
             }
-        } else if (thrown instanceof Handling.UndecodableException) {
-            fail(Retry.Cause.CODEC, Objects.requireNonNull(thrown.getCause()), report, nowNs);
+        } else if (thrown != null && attempts.size() > 1 && attempts.cause() != Retry.Cause.TEMPORARY) {
+            split(attempts.size(), attempts.size() / 2);
+            report.onBatchFailed(records.get(0), attempts.size(), thrown, nowNs);
         } else if (thrown != null) {
-            fail(Retry.Cause.HANDLER, thrown, report, nowNs);
+            fail(attempts.cause(), thrown, ended, report, nowNs);
         }
     }
 
-    private void fail(Retry.Cause cause, Throwable error, ListenerReport report, long nowNs) {
-        final Retry next = Retry.after(retry, records.get(0).offset(), cause, error, settings, nowNs);
+    /** One of the first {@code count} records has failed. They get turns of this size, and none uses an attempt yet. */
+    private void split(int count, int size) {
+        splitBelow = records.get(count - 1).offset() + 1;
+        splitSize = size;
+    }
+
+    private void fail(Retry.Cause cause, Throwable error, Turn ended, ListenerReport report, long nowNs) {
+        if (cause == Retry.Cause.TEMPORARY) {
+            Objects.requireNonNull(search).onTemporaryError();
+        }
+        final Retry before =
+                Objects.requireNonNullElse(retry, Retry.of(records.get(0).offset(), 0, error, false, nowNs));
+        final Retry next = before.after(cause, error, settings, ended.startNs(), nowNs);
         retry = next;
         report.onFailed(name, next, nowNs);
     }

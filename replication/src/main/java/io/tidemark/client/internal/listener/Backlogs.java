@@ -2,6 +2,7 @@ package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.Consumer;
 import io.tidemark.client.GroupPositions;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.RecordHandler;
 import io.tidemark.client.RecordView;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +33,9 @@ final class Backlogs implements RecordHandler {
     /** A record that was dropped is normally fetched again within this time. */
     private static final long REFETCH_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** The most workers that replace those of overdue turns. */
+    private static final int SPARE_WORKERS = 64;
+
     private static final long PARTITION_BYTES_MIN = 64 * 1024;
     private static final long PARTITION_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -47,6 +52,8 @@ final class Backlogs implements RecordHandler {
     private final ListenerSettings settings;
     private final Executor executor;
     private final ListenerReport report;
+    private final Commits commits;
+    private final Isolation isolation;
 
     /** Also has revoked partitions, whose abandoned turn must end before they get another. Any thread may read it. */
     private final Map<Integer, Backlog> known = new ConcurrentHashMap<>();
@@ -64,11 +71,21 @@ final class Backlogs implements RecordHandler {
     /** The partitions that have a turn or are ready for one. */
     private int busy;
 
-    Backlogs(Turn.Context context, Executor executor, ListenerReport report) {
+    private int spareWorkers;
+
+    /** Written before the isolation is read, so that its holder sees a turn that is about to begin. */
+    private volatile boolean isStarting;
+
+    /** Replaces the mark of the last isolated turn. Until then, a crash would count against its record. */
+    private CompletableFuture<?> isolatedCommit = CompletableFuture.completedFuture(true);
+
+    Backlogs(Turn.Context context, Executor executor, ListenerReport report, Commits commits, Isolation isolation) {
         this.context = context;
         this.settings = context.settings();
         this.executor = executor;
         this.report = report;
+        this.commits = commits;
+        this.isolation = isolation;
     }
 
     /** Thread-safe. */
@@ -79,6 +96,25 @@ final class Backlogs implements RecordHandler {
     /** Returns whether this thread runs a handler of the listener. Thread-safe. */
     boolean isWorker(Thread thread) {
         return turns().anyMatch(turn -> turn.isRunBy(thread));
+    }
+
+    /** Returns whether a handler may be running that is not overdue. Thread-safe. */
+    boolean isWorking(long nowNs) {
+        return isStarting || turns().anyMatch(turn -> !turn.hasEnded() && !turn.isOverdue(nowNs));
+    }
+
+    /** Returns the overdue turns that hold up an assigned partition. Thread-safe. */
+    List<ListenerStatus.Failure> overdue(long nowNs) {
+        final boolean lacksWorkers =
+                turns().filter(turn -> turn.isOverdue(nowNs)).count() > SPARE_WORKERS;
+        return (lacksWorkers ? turns() : assigned.stream().map(Backlog::turn).filter(Objects::nonNull))
+                .filter(turn -> turn.isOverdue(nowNs))
+                .map(turn -> turn.asFailure(nowNs))
+                .toList();
+    }
+
+    int threadsMax() {
+        return settings.workers() + spareWorkers;
     }
 
     private Stream<Turn> turns() {
@@ -96,6 +132,19 @@ final class Backlogs implements RecordHandler {
         known.values().removeIf(backlog -> backlog.turn() == null && !kept.contains(backlog));
     }
 
+    /** Reads the marks of new partitions. One that has a position has no open transaction for which this would wait. */
+    void readCommitted(long nowNs) {
+        if (settings.deadLetters() == null || assigned.stream().noneMatch(Backlog::needsCommitted)) {
+            return;
+        }
+        final Consumer owner = Objects.requireNonNull(consumer);
+        final List<TopicPartition> names = owner.groupPositions().offsets().keySet().stream()
+                .filter(name -> get(name.partition()).needsCommitted())
+                .toList();
+        final Map<TopicPartition, OffsetAndMetadata> offsets = names.isEmpty() ? Map.of() : owner.committed(names);
+        names.forEach(name -> get(name.partition()).onCommittedRead(offsets.get(name), report, nowNs));
+    }
+
     /** Stops the turns after their current records. Returns whether all have ended. */
     boolean cancelTurns() {
         turns().forEach(Turn::cancel);
@@ -103,11 +152,12 @@ final class Backlogs implements RecordHandler {
     }
 
     /** Drops the records, and abandons the turns that have not ended. Returns the number of interrupted handlers. */
-    int revoke() {
+    int revoke(long nowNs) {
+        isolation.release(this);
         int interrupted = 0;
         for (Backlog backlog : known.values()) {
             final Turn turn = backlog.turn();
-            interrupted += turn != null && turn.abandon() ? 1 : 0;
+            interrupted += turn != null && turn.abandon(nowNs) ? 1 : 0;
             backlog.clear();
         }
         assigned = List.of();
@@ -148,7 +198,7 @@ final class Backlogs implements RecordHandler {
 
     /** A worker that would be idle may have one record above the share, so that large records stop no other worker. */
     boolean isFull() {
-        return usedBytes >= shareBytes && busy >= settings.workers();
+        return usedBytes >= shareBytes && busy >= threadsMax();
     }
 
     /**
@@ -157,6 +207,7 @@ final class Backlogs implements RecordHandler {
      * @throws Outputs.UnknownOutcomeException if only the group's offsets can tell where a partition continues
      */
     void endTurns(long nowNs) {
+        int overdue = 0;
         for (Backlog backlog : known.values()) {
             final Turn turn = backlog.turn();
             if (turn != null && turn.hasEnded()) {
@@ -168,38 +219,90 @@ final class Backlogs implements RecordHandler {
                     // The error may have followed the commit.
                     throw new Outputs.UnknownOutcomeException(error);
                 }
-            } else if (turn != null && nowNs - backlog.turnStartNs() >= SLICE_NS) {
+                replaceMark(backlog, turn);
+            } else if (turn != null && nowNs - turn.startNs() >= SLICE_NS) {
                 turn.stop();
+                if (turn.isOverdue(nowNs)) {
+                    overdue++;
+                    backlog.onOverdue(turn, report, nowNs);
+                }
             }
+        }
+        spareWorkers = Math.min(overdue, SPARE_WORKERS);
+    }
+
+    /** Commits at once after a step whose mark could blame its record. A transactional step has done that itself. */
+    private void replaceMark(Backlog backlog, Turn ended) {
+        final boolean isUrgent = ended.isIsolated() || (ended.isStep() && ended.finished() == 0);
+        if (isUrgent && !ended.isAbandoned() && !settings.isTransactional()) {
+            final Map<TopicPartition, OffsetAndMetadata> offsets = committable(false);
+            offsets.keySet().retainAll(Set.of(backlog.name()));
+            final CompletableFuture<?> commit = Objects.requireNonNull(consumer).commitAsync(offsets);
+            isolatedCommit = ended.isIsolated() ? commit : isolatedCommit;
         }
     }
 
-    /** Gives the free workers to the ready partitions in rotation. */
-    void startTurns(long nowNs) {
-        int free = settings.workers();
+    private int freeWorkers() {
+        int free = context.handling().isPaused().get() ? 0 : threadsMax();
         for (Backlog backlog : known.values()) {
             final Turn turn = backlog.turn();
             free -= turn != null && turn.needsWorker() ? 1 : 0;
         }
+        return free;
+    }
+
+    /** Starts an isolated turn if a partition needs one, and otherwise as many turns as there are free workers. */
+    void startTurns(long nowNs) {
+        final int free = freeWorkers();
+        boolean isIsolating = !isolatedCommit.isDone();
+        boolean hasSuspect = false;
+        for (Backlog backlog : assigned) {
+            final Turn turn = backlog.turn();
+            isIsolating |= turn != null && turn.isIsolated() && !turn.isOverdue(nowNs);
+            hasSuspect |= free > 0 && backlog.isSuspect() && backlog.isReady(nowNs);
+        }
+        if (isIsolating || hasSuspect) {
+            if (isolation.acquire(this, nowNs) && !isIsolating) {
+                start(1, true, nowNs);
+            }
+            return;
+        }
+        isolation.release(this);
+        isStarting = true;
+        try {
+            start(isolation.isHeld() ? 0 : free, false, nowNs);
+        } finally {
+            isStarting = false;
+        }
+    }
+
+    /** Gives workers to the ready partitions in rotation. */
+    private void start(int workers, boolean isIsolated, long nowNs) {
+        int free = workers;
         final List<Backlog> all = assigned;
         final int first = next;
         GroupPositions positions = null;
         for (int i = 0; i < all.size() && free > 0; i++) {
             final int index = (first + i) % all.size();
             final Backlog backlog = all.get(index);
-            if (backlog.isReady(nowNs)) {
+            if (backlog.isReady(nowNs) && backlog.isSuspect() == isIsolated) {
                 if (positions == null && settings.isTransactional()) {
                     positions = Objects.requireNonNull(consumer).groupPositions();
                 }
-                submit(backlog.beginTurn(context, positions, nowNs));
+                submit(backlog.name(), backlog.beginTurn(context, positions, nowNs));
                 next = index + 1;
                 free--;
             }
         }
     }
 
-    private void submit(Turn turn) {
+    private void submit(TopicPartition name, Turn turn) {
         try {
+            final CrashSearch.Mark mark = turn.mark();
+            if (mark != null && !settings.isTransactional() && (mark.isStep() || !commits.hasStored(name))) {
+                turn.awaitMark(Objects.requireNonNull(consumer).commitAsync(Map.of(name, mark.position())));
+            }
+
             executor.execute(turn);
         } catch (RuntimeException | Error e) {
             turn.reject(e);
@@ -211,7 +314,7 @@ final class Backlogs implements RecordHandler {
         final List<Backlog> all = assigned;
         shareBytes = bytesMax;
         // Each worker can have a full backlog, and there is still room for the records of other partitions.
-        final int parts = Math.min(all.size(), settings.workers()) + 1;
+        final int parts = Math.min(all.size(), threadsMax()) + 1;
         partitionBytes = Math.max(PARTITION_BYTES_MIN, Math.min(PARTITION_BYTES_MAX, shareBytes / parts));
         final boolean evicts = usedBytes >= shareBytes;
         long waitNs = Deadlines.FOREVER_NS;
@@ -254,26 +357,28 @@ final class Backlogs implements RecordHandler {
 
     /** Returns whether a turn has ended, or a free worker has work, so that the dispatcher must not wait. */
     boolean needsStep(long nowNs) {
-        int free = settings.workers();
         boolean hasReady = false;
         for (Backlog backlog : known.values()) {
             final Turn turn = backlog.turn();
             if (turn != null && turn.hasEnded()) {
                 return true;
             }
-            free -= turn != null && turn.needsWorker() ? 1 : 0;
             hasReady |= backlog.isReady(nowNs);
         }
-        return hasReady && free > 0;
+        return hasReady && !isolation.isHeld() && freeWorkers() > 0;
     }
 
-    /** Returns the offsets to commit, given the consumer's positions. */
-    Map<TopicPartition, OffsetAndMetadata> committable(Map<TopicPartition, OffsetAndMetadata> positions) {
+    /** Returns the offsets to commit; see {@link Backlog#committable}. */
+    Map<TopicPartition, OffsetAndMetadata> committable(boolean isLast) {
+        final Map<TopicPartition, OffsetAndMetadata> positions = consumer == null || assigned.isEmpty()
+                ? Map.of()
+                : consumer.groupPositions().offsets();
         final Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         for (Backlog backlog : assigned) {
             final OffsetAndMetadata position = positions.get(backlog.name());
-            if (position != null) {
-                offsets.put(backlog.name(), backlog.committable(position));
+            final OffsetAndMetadata offset = position == null ? null : backlog.committable(position, isLast);
+            if (offset != null) {
+                offsets.put(backlog.name(), offset);
             }
         }
         return offsets;

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The threads of one listener, from its start to its close. Thread-safe. */
-final class ClientListener implements Listener {
+/** The threads of one listener, from one start to the next stop. Thread-safe. */
+final class ClientListener {
     private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
 
     /** After its handlers, a listener needs at most this long to commit, leave and close its producers. */
@@ -30,9 +30,10 @@ final class ClientListener implements Listener {
     ClientListener(Listeners owner, ListenerSettings settings, Handling<?> handling) {
         this.owner = owner;
         this.settings = settings;
-        this.report = new ListenerReport(settings, owner.clock().nanoTime());
+        this.report =
+                new ListenerReport(settings, handling.isPaused(), owner.clock().nanoTime());
         final String name = "tidemark-listener-" + LogText.escape(settings.group());
-        this.ownWorkers = new Workers(name + "-worker", settings.workers());
+        this.ownWorkers = new Workers(name + "-worker", () -> backlogs().threadsMax());
         this.dispatcher = new Dispatcher(
                 owner, settings, handling, Objects.requireNonNullElse(settings.executor(), ownWorkers), report);
         final Runner runner = new Runner(name);
@@ -62,17 +63,24 @@ final class ClientListener implements Listener {
         }
     }
 
-    @Override
-    public ListenerStatus status() {
-        return report.status(dispatcher.backlogs().assigned(), owner.clock().nanoTime());
+    Backlogs backlogs() {
+        return dispatcher.backlogs();
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    ListenerStatus status() {
+        final long nowNs = owner.clock().nanoTime();
+        return report.status(backlogs().assigned(), backlogs().overdue(nowNs), nowNs);
     }
 
     void addMetrics(SnapshotBuilder snapshot) {
         report.addMetrics(snapshot, status());
     }
 
-    @Override
-    public void close() {
+    void close() {
         beginClose(Deadlines.FOREVER_NS);
         awaitClosed(Deadlines.after(owner.clock().nanoTime(), settings.stopTimeoutNs() + LEAVE_NS));
     }

@@ -16,8 +16,9 @@ import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commits of a listener without transactions, of which one is in flight at a time. A transactional listener makes
- * none, because a late one could overwrite the offset of a later transaction. Dispatcher's thread only.
+ * The periodic commits of a listener, of which one is in flight at a time, and the last commit of an assignment. A
+ * transactional listener makes no periodic ones, because a late one could overwrite the offset of a later transaction.
+ * Dispatcher's thread only.
  */
 final class Commits {
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -40,14 +41,17 @@ final class Commits {
         dueNs = nowNs + INTERVAL_NS;
         if (inFlight == null || inFlight.isDone()) {
             finish(nowNs);
-            start(consumer, backlogs);
+            start(consumer, backlogs.committable(false));
         }
         return inFlight == null ? Deadlines.FOREVER_NS : INTERVAL_NS;
     }
 
-    private void start(Consumer consumer, Backlogs backlogs) {
-        final Map<TopicPartition, OffsetAndMetadata> offsets =
-                backlogs.committable(consumer.groupPositions().offsets());
+    /** Returns whether a commit of this assignment is known to be stored for the partition. */
+    boolean hasStored(TopicPartition name) {
+        return stored.containsKey(name);
+    }
+
+    private void start(Consumer consumer, Map<TopicPartition, OffsetAndMetadata> offsets) {
         offsets.entrySet().removeIf(offset -> offset.getValue().equals(stored.get(offset.getKey())));
         inFlight = offsets.isEmpty() ? null : consumer.commitAsync(offsets);
     }
@@ -68,7 +72,7 @@ final class Commits {
     /** Commits before the partitions are revoked. Unlike {@link Consumer#commit()}, it ignores the turns' wakeups. */
     void commitLast(Consumer consumer, Backlogs backlogs, NanoClock clock, long timeoutNs) {
         stored.clear();
-        start(consumer, backlogs);
+        start(consumer, backlogs.committable(true));
         try {
             if (inFlight != null) {
                 inFlight.get(timeoutNs, TimeUnit.NANOSECONDS);

@@ -62,9 +62,13 @@ final class Dispatcher implements ConsumerRebalanceListener {
         this.report = report;
         this.outputs = new Outputs(owner.client());
         final DeadLetterTopic deadLetters = new DeadLetterTopic(owner.client().admin(), settings);
-        this.backlogs = new Backlogs(
-                new Turn.Context(settings, handling, outputs, deadLetters, this::signal), executor, report);
         this.commits = new Commits(report, clock.nanoTime());
+        this.backlogs = new Backlogs(
+                new Turn.Context(settings, handling, outputs, deadLetters, this::signal),
+                executor,
+                report,
+                commits,
+                owner.isolation());
         this.consumer = owner.client().consumer(settings.consumer());
     }
 
@@ -130,6 +134,15 @@ final class Dispatcher implements ConsumerRebalanceListener {
     }
 
     private void step() {
+        try {
+            backlogs.readCommitted(clock.nanoTime());
+        } catch (WakeupException e) {
+            return;
+        } catch (TidemarkException e) {
+            // The poll below throws if the client is closed.
+            report.onPollFailed(e, clock.nanoTime());
+        }
+
         final long nowNs = clock.nanoTime();
         backlogs.endTurns(nowNs);
         backlogs.startTurns(nowNs);
@@ -223,18 +236,19 @@ final class Dispatcher implements ConsumerRebalanceListener {
             if (mayCommit) {
                 backlogs.endTurns(clock.nanoTime());
             }
-            if (mayCommit && !settings.isTransactional()) {
+            // With transactions, this only removes the marks. The next generation rejects a late copy of it.
+            if (mayCommit && (!settings.isTransactional() || settings.deadLetters() != null)) {
                 commits.commitLast(consumer, backlogs, clock, LAST_COMMIT_NS);
             }
         } finally {
-            report.onInterrupted(backlogs.revoke(), clock.nanoTime());
+            report.onInterrupted(backlogs.revoke(clock.nanoTime()), clock.nanoTime());
             commits.reset(clock.nanoTime());
         }
     }
 
     /** Releases everything after {@link #run}. Can be repeated. */
     void cleanUp() {
-        backlogs.revoke();
+        backlogs.revoke(clock.nanoTime());
         consumer.closeWithoutCommit();
         outputs.close();
     }

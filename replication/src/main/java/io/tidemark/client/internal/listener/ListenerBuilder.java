@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.listener;
 
+import io.tidemark.client.BatchHandler;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.Listener;
@@ -9,16 +10,20 @@ import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.TopicNames;
 import io.tidemark.text.LogText;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Checks and collects the settings of a listener. Not thread-safe. */
 final class ListenerBuilder<T> implements Listener.Builder<T> {
     private static final int WORKERS_MAX = 10_000;
+    private static final int BATCH_SIZE_MAX = 100_000;
     private static final Duration STOP_TIMEOUT_MAX = Duration.ofHours(1);
     private static final int POLL_RECORDS = 2000;
 
@@ -28,6 +33,8 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     private final Listeners owner;
     private final Topic<T> topic;
     private final String group;
+    private final List<ErrorRules.Rule> rules = new ArrayList<>();
+    private boolean starts = true;
     private int workers = 1;
     private int attempts = DEFAULT_ATTEMPTS;
     private Duration backoff = DEFAULT_BACKOFF;
@@ -61,6 +68,34 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
         require(!firstBackoff.isNegative(), "backoff=" + firstBackoff + ", allowed: zero or more");
         attempts = count;
         backoff = firstBackoff;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> attempts(int count) {
+        return attempts(count, backoff);
+    }
+
+    @Override
+    public Listener.Builder<T> backoff(Duration firstBackoff) {
+        return attempts(attempts, firstBackoff);
+    }
+
+    @Override
+    public Listener.Builder<T> temporaryIf(Predicate<? super Throwable> rule) {
+        rules.add(0, new ErrorRules.Rule(Objects.requireNonNull(rule, "rule"), Retry.Cause.TEMPORARY));
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> finalIf(Predicate<? super Throwable> rule) {
+        rules.add(0, new ErrorRules.Rule(Objects.requireNonNull(rule, "rule"), Retry.Cause.FINAL));
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> autoStart(boolean value) {
+        starts = value;
         return this;
     }
 
@@ -112,6 +147,13 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     @Override
     public Listener start(MessageHandler<T> handler) {
         Objects.requireNonNull(handler, "handler");
+        return startBatches(1, messages -> handler.handle(messages.get(0)));
+    }
+
+    @Override
+    public Listener startBatches(int sizeMax, BatchHandler<T> handler) {
+        Objects.requireNonNull(handler, "handler");
+        require(sizeMax >= 1 && sizeMax <= BATCH_SIZE_MAX, "batch=" + sizeMax + ", allowed: 1 to " + BATCH_SIZE_MAX);
         // The group must wait for a rebalance as long as this member waits for its handlers.
         final Duration pollInterval =
                 Collections.max(List.of(consumer.maxPollInterval(), stopTimeout.plus(REBALANCE_MARGIN)));
@@ -125,7 +167,15 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
                 isTransactional,
                 executor,
                 stopTimeout.toNanos(),
+                Deadlines.durationNs(consumer.maxPollInterval()),
+                sizeMax,
                 consumer.toBuilder().maxPollInterval(pollInterval).build());
-        return owner.start(settings, new Handling<>(topic.codec(), handler, isTransactional));
+        final Handling<T> handling =
+                new Handling<>(topic.codec(), handler, new ErrorRules(List.copyOf(rules)), new AtomicBoolean());
+        final Listener listener = new ListenerControl(owner, settings, handling);
+        if (starts) {
+            listener.start();
+        }
+        return listener;
     }
 }

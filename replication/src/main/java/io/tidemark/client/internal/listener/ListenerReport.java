@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.CommitFailedException;
+import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.TidemarkException;
@@ -13,6 +14,8 @@ import io.tidemark.text.LogText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +46,7 @@ final class ListenerReport {
     }
 
     private final ListenerSettings settings;
+    private final AtomicBoolean isPaused;
     private final Counter handled = new Counter();
     private final Counter deadLetters = new Counter();
     private final Counter failures = new Counter();
@@ -55,8 +59,9 @@ final class ListenerReport {
     private long periodEndNs;
     private long lines;
 
-    ListenerReport(ListenerSettings settings, long nowNs) {
+    ListenerReport(ListenerSettings settings, AtomicBoolean isPaused, long nowNs) {
         this.settings = settings;
+        this.isPaused = isPaused;
         this.periodEndNs = nowNs;
     }
 
@@ -84,7 +89,7 @@ final class ListenerReport {
     void onFailed(TopicPartition name, Retry retry, long nowNs) {
         failures.add(1);
         final int count = retry.outages() > 0 ? retry.outages() : retry.attempts();
-        final boolean isStuck = retry.isStuck(settings);
+        final boolean isStuck = retry.isStuck(settings, nowNs);
         if (count > 1 && !(isStuck && (count == settings.attempts() || Integer.bitCount(count) == 1))) {
             return;
         }
@@ -97,6 +102,20 @@ final class ListenerReport {
         } else {
             warn("a record has failed", details, retry.error(), nowNs);
         }
+    }
+
+    void onBatchFailed(ConsumedRecord first, int size, Throwable error, long nowNs) {
+        failures.add(1);
+        final String details = ", partition=" + first.partition() + ", offset=" + first.offset() + ", records=" + size;
+        // One bad record fails several batches, whose warnings must leave room for its own.
+        if (Deadlines.passed(nowNs, periodEndNs)) {
+            warn("a batch has failed, and is delivered again in parts", details, error, nowNs);
+        }
+    }
+
+    void onOverdue(ListenerStatus.Failure failure, long nowNs) {
+        final String details = ", partition=" + failure.partition() + ", offset=" + failure.offset();
+        warn("a partition is stuck in an attempt", details, failure.error(), nowNs);
     }
 
     private static String record(TopicPartition name, Retry retry) {
@@ -157,7 +176,7 @@ final class ListenerReport {
         endFailure = failure;
         hasEnded = true;
         if (failure != null) {
-            LOG.error("the listener has stopped: {}", settings.describe(), escaped(failure, 0));
+            LOG.error("the listener has stopped: {}{}", settings.describe(), escaped(failure), ifPlain(failure));
         }
     }
 
@@ -167,29 +186,49 @@ final class ListenerReport {
             lines = 0;
         }
         if (++lines < LINES_PER_PERIOD) {
-            LOG.warn("{}: {}{}", what, settings.describe(), details, error == null ? null : escaped(error, 0));
+            LOG.warn("{}: {}{}{}", what, settings.describe(), details, escaped(error), ifPlain(error));
         } else if (lines == LINES_PER_PERIOD) {
             LOG.warn("the listener omits further warnings for up to 10 s: {}", settings.describe());
         }
     }
 
-    /** An exception's message often quotes the record, whose text must not forge log lines. */
-    private static Throwable escaped(Throwable error, int depth) {
-        final Throwable cause = depth < CAUSES_MAX ? error.getCause() : null;
-        final Throwable copy = new Throwable(LogText.escape(error), cause == null ? null : escaped(cause, depth + 1));
-        copy.setStackTrace(error.getStackTrace());
-        return copy;
+    /** Returns the error if the logger can print it. A message often quotes the record, which must not forge lines. */
+    private static @Nullable Throwable ifPlain(@Nullable Throwable error) {
+        return isPlain(error, 0) ? error : null;
     }
 
-    ListenerStatus status(List<Backlog> assigned, long nowNs) {
-        final List<ListenerStatus.Failure> current = new ArrayList<>();
+    private static boolean isPlain(@Nullable Throwable error, int depth) {
+        if (error == null) {
+            return true;
+        }
+        return depth < CAUSES_MAX
+                && Stream.of(error.toString(), String.valueOf(error.getMessage()))
+                        .allMatch(text -> LogText.escape(text).equals(text))
+                && isPlain(error.getCause(), depth + 1)
+                && Stream.of(error.getSuppressed()).allMatch(other -> isPlain(other, depth + 1));
+    }
+
+    /** Returns the stack trace of any other error as text, with its messages escaped. */
+    private static String escaped(@Nullable Throwable error) {
+        final StringBuilder text = new StringBuilder();
+        Throwable next = isPlain(error, 0) ? null : error;
+        for (int depth = 0; next != null && depth < CAUSES_MAX; depth++, next = next.getCause()) {
+            text.append(depth == 0 ? ": " : "\nCaused by: ").append(LogText.escape(next));
+            Stream.of(next.getStackTrace())
+                    .forEach(frame -> text.append("\n\tat ").append(frame));
+        }
+        return text.toString();
+    }
+
+    ListenerStatus status(List<Backlog> assigned, List<ListenerStatus.Failure> overdue, long nowNs) {
+        final List<ListenerStatus.Failure> current = new ArrayList<>(overdue);
         for (Backlog backlog : assigned) {
             final int partition = backlog.name().partition();
             final Retry retry = backlog.retry();
-            if (retry != null) {
+            if (retry != null && overdue.stream().noneMatch(failure -> failure.partition() == partition)) {
                 final int attempts = retry.attempts() + retry.outages();
                 current.add(new ListenerStatus.Failure(
-                        partition, retry.offset(), attempts, retry.error(), retry.isStuck(settings)));
+                        partition, retry.offset(), attempts, retry.error(), retry.isStuck(settings, nowNs)));
             }
             addFailure(current, partition, backlog.readFailure());
         }
@@ -217,7 +256,8 @@ final class ListenerReport {
                         .toList(),
                 List.copyOf(current),
                 handled.get(),
-                deadLetters.get());
+                deadLetters.get(),
+                isPaused.get());
     }
 
     private static void addFailure(List<ListenerStatus.Failure> list, int partition, @Nullable Throwable error) {

@@ -16,6 +16,8 @@ record ListenerSettings(
         boolean isTransactional,
         @Nullable Executor executor,
         long stopTimeoutNs,
+        long attemptMaxNs,
+        int batchSize,
         ConsumerConfig consumer) {
     /** Names the listener in a message. */
     String describe() {

@@ -23,6 +23,8 @@ public final class Listeners {
     private final ClientAgent agent;
     private final long limitBytes;
     private final List<ClientListener> open = new CopyOnWriteArrayList<>();
+    private final Isolation isolation = new Isolation(
+            nowNs -> open.stream().anyMatch(listener -> listener.backlogs().isWorking(nowNs)));
     private boolean isClosed;
 
     public Listeners(Client client, ClientAgent agent, long limitBytes) {
@@ -37,10 +39,10 @@ public final class Listeners {
     }
 
     public List<ListenerStatus> statuses() {
-        return open.stream().map(Listener::status).toList();
+        return open.stream().map(ClientListener::status).toList();
     }
 
-    synchronized Listener start(ListenerSettings settings, Handling<?> handling) {
+    synchronized ClientListener start(ListenerSettings settings, Handling<?> handling) {
         if (isClosed) {
             throw new ClientClosedException("the client is closed");
         }
@@ -52,6 +54,10 @@ public final class Listeners {
 
     void remove(ClientListener listener) {
         open.remove(listener);
+    }
+
+    Isolation isolation() {
+        return isolation;
     }
 
     Client client() {

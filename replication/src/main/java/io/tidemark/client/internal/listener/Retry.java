@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.listener;
 
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param outages the failures since then that it has not caused, such as a send to a partition without a leader
  * @param error the last failure of either kind
  * @param finalError the error of the last attempt, once the record has no attempts left
+ * @param waitingSinceNs when the first attempt of the current series of temporary errors began
  */
 record Retry(
         long offset,
@@ -17,7 +19,8 @@ record Retry(
         int outages,
         Throwable error,
         @Nullable Throwable finalError,
-        long dueNs) {
+        long dueNs,
+        OptionalLong waitingSinceNs) {
     private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long OUTAGE_BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -27,35 +30,39 @@ record Retry(
     /** One outage is ordinary, because a rebalance or a failover can abort a transaction. */
     private static final int STUCK_OUTAGES = 3;
 
+    /** An attempt may wait long for its temporary error, as for a connection from a pool. */
+    private static final long STUCK_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
+
     /** What has failed. */
     enum Cause {
         /** The handler has thrown, or has sent a record that its topic rejects. */
         HANDLER,
-        /** The record cannot be decoded. */
-        CODEC,
+        /** The record, in a way that a retry would only repeat. */
+        FINAL,
+        /** A service that the handler or the codec needs, so the failure does not use an attempt. */
+        TEMPORARY,
         /** The brokers or the executor, so the failure does not use an attempt. */
         OUTAGE
     }
 
-    /** Returns the state of a record after one more failure. */
-    static Retry after(
-            @Nullable Retry previous,
-            long offset,
-            Cause cause,
-            Throwable error,
-            ListenerSettings settings,
-            long nowNs) {
-        final Retry before =
-                previous != null && previous.offset == offset ? previous : new Retry(offset, 0, 0, error, null, nowNs);
-        if (cause == Cause.OUTAGE) {
-            final long pauseNs = doubled(BACKOFF_MIN_NS, before.outages, OUTAGE_BACKOFF_MAX_NS);
-            return new Retry(offset, before.attempts, before.outages + 1, error, before.finalError, nowNs + pauseNs);
+    /** Returns the state of a record whose last failure, if any, has used an attempt. */
+    static Retry of(long offset, int attempts, Throwable error, boolean isLast, long dueNs) {
+        return new Retry(offset, attempts, 0, error, isLast ? error : null, dueNs, OptionalLong.empty());
+    }
+
+    /** Returns the state after one more failure, in a turn that began at {@code startNs}. */
+    Retry after(Cause cause, Throwable next, ListenerSettings settings, long startNs, long nowNs) {
+        if (cause == Cause.OUTAGE || cause == Cause.TEMPORARY) {
+            final boolean waits = cause == Cause.TEMPORARY;
+            final long firstNs = Math.max(BACKOFF_MIN_NS, waits ? settings.backoffNs() : 0);
+            final long pauseNs = doubled(firstNs, outages, OUTAGE_BACKOFF_MAX_NS);
+            final OptionalLong sinceNs = waits ? OptionalLong.of(waitingSinceNs.orElse(startNs)) : waitingSinceNs;
+            return new Retry(offset, attempts, outages + 1, next, finalError, nowNs + pauseNs, sinceNs);
         }
-        final boolean isLast = cause == Cause.CODEC || before.attempts + 1 >= settings.attempts();
+        final boolean isLast = cause == Cause.FINAL || attempts + 1 >= settings.attempts();
         final long firstNs = isLast ? Math.max(BACKOFF_MIN_NS, settings.backoffNs()) : settings.backoffNs();
-        final long pauseNs =
-                isLast && settings.deadLetters() != null ? 0 : doubled(firstNs, before.attempts, BACKOFF_MAX_NS);
-        return new Retry(offset, before.attempts + 1, 0, error, isLast ? error : null, nowNs + pauseNs);
+        final long pauseNs = isLast && settings.deadLetters() != null ? 0 : doubled(firstNs, attempts, BACKOFF_MAX_NS);
+        return of(offset, attempts + 1, next, isLast, nowNs + pauseNs);
     }
 
     private static long doubled(long firstNs, int times, long maxNs) {
@@ -66,7 +73,9 @@ record Retry(
         return finalError != null && settings.deadLetters() != null;
     }
 
-    boolean isStuck(ListenerSettings settings) {
-        return outages >= STUCK_OUTAGES || (finalError != null && settings.deadLetters() == null);
+    boolean isStuck(ListenerSettings settings, long nowNs) {
+        return outages >= STUCK_OUTAGES
+                || nowNs - waitingSinceNs.orElse(nowNs) >= STUCK_WAIT_NS
+                || (finalError != null && settings.deadLetters() == null);
     }
 }

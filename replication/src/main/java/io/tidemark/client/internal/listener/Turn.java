@@ -2,15 +2,23 @@ package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.GroupPositions;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.RecordSizes;
 import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class Turn implements Runnable {
     /** A turn ends after the handler whose sends bring it to this size. */
     private static final long SENT_BYTES_MAX = 256 * 1024;
+
+    /** A handler that ignores its interrupt for this long is overdue. */
+    private static final long INTERRUPT_NS = TimeUnit.SECONDS.toNanos(1);
 
     /** What all turns of a listener share. {@code signal} wakes the dispatcher. */
     record Context(
@@ -34,6 +45,9 @@ final class Turn implements Runnable {
     private final List<ConsumedRecord> records;
     private final @Nullable Retry retry;
     private final @Nullable GroupPositions positions;
+    private final CrashSearch.@Nullable Mark mark;
+    private final Attempts<?> attempts;
+    private final long startNs;
     private final Thread dispatcher = Thread.currentThread();
     private final List<ProducerRecord> transaction = new ArrayList<>();
     private final AtomicInteger unacknowledged = new AtomicInteger();
@@ -41,6 +55,13 @@ final class Turn implements Runnable {
     /** The number of records whose offsets can be committed while the turn runs. */
     private final AtomicInteger completed = new AtomicInteger();
 
+    /** The number of records whose handler has returned. */
+    private final AtomicInteger handled = new AtomicInteger();
+
+    /** Set while the handlers run. The thread that clears it decides whether a transaction follows. */
+    private final AtomicBoolean mayCommit = new AtomicBoolean();
+
+    private volatile long overdueNs;
     private volatile boolean isStopping;
     private volatile boolean isAbandoned;
     private volatile boolean hasWorkerLeft;
@@ -49,9 +70,8 @@ final class Turn implements Runnable {
     /** Guarded by this, so that an interrupt cannot reach the executor's next task. */
     private @Nullable Thread worker;
 
-    private int handled;
+    private @Nullable CompletableFuture<?> markCommit;
     private long sentBytes;
-    private @Nullable Throwable handlerFailure;
 
     /**
      * Creates a turn on the dispatcher's thread.
@@ -59,11 +79,26 @@ final class Turn implements Runnable {
      * @param retry the earlier failures of the first record
      * @param positions for a transactional listener: its membership, and the offset that follows all these records
      */
-    Turn(Context context, List<ConsumedRecord> records, @Nullable Retry retry, @Nullable GroupPositions positions) {
+    Turn(
+            Context context,
+            List<ConsumedRecord> records,
+            @Nullable Retry retry,
+            @Nullable GroupPositions positions,
+            CrashSearch.@Nullable Mark mark,
+            long nowNs) {
         this.context = context;
         this.records = records;
         this.retry = retry;
         this.positions = positions;
+        this.mark = mark;
+        this.attempts = new Attempts<>(context.handling, context.settings);
+        this.startNs = nowNs;
+        this.overdueNs = Deadlines.after(nowNs, context.settings.attemptMaxNs());
+    }
+
+    /** Makes the handlers wait for the commit of the mark. Call it before the executor gets the turn. */
+    void awaitMark(CompletableFuture<?> commit) {
+        markCommit = commit;
     }
 
     @Override
@@ -73,6 +108,8 @@ final class Turn implements Runnable {
         }
         try {
             work();
+        } catch (ExecutionException e) {
+            sendFailure = e.getCause();
         } catch (Throwable e) {
             sendFailure = e;
         } finally {
@@ -96,48 +133,72 @@ final class Turn implements Runnable {
         hasWorkerLeft = true;
     }
 
-    private void work() {
+    private void work() throws ExecutionException, InterruptedException {
+        if (markCommit != null) {
+            markCommit.get();
+        } else if (mark != null && positions != null) {
+            commit(List.of(), positions, mark.position());
+        }
+        mayCommit.set(true);
         if (retry != null && isDeadLetter()) {
             emit(List.of(context.deadLetters.letterOf(records.get(0), retry)));
-            handled = 1;
+            handled.set(1);
         } else if (!records.isEmpty()) {
             handleRecords();
         }
-        if (positions != null && (handled > 0 || records.isEmpty()) && !isAbandoned) {
-            context.outputs.commit(transaction, handledOf(positions), () -> isAbandoned);
+        if (positions != null && mayCommit.getAndSet(false) && !isAbandoned) {
+            commitHandled(positions);
         }
     }
 
-    private GroupPositions handledOf(GroupPositions all) {
-        if (handled == records.size()) {
-            return all;
+    /** A step that has failed commits too, because its mark would blame the record for a later crash. */
+    private void commitHandled(GroupPositions end) {
+        final int count = handled.get();
+        try {
+            if (count == records.size()) {
+                context.outputs.commit(transaction, end, () -> isAbandoned);
+            } else if (count > 0 || isStep()) {
+                commit(transaction, end, positionAt(count, end));
+            }
+        } catch (TidemarkException aborted) {
+            if (isStep() && count > 0) {
+                commit(List.of(), end, positionAt(0, end));
+            }
+            throw aborted;
         }
-        final ConsumedRecord next = records.get(handled);
-        return all.withOffsets(
-                Map.of(new TopicPartition(next.topic(), next.partition()), new OffsetAndMetadata(next.offset())));
+    }
+
+    private OffsetAndMetadata positionAt(int index, GroupPositions end) {
+        final String metadata = end.offsets().values().iterator().next().metadata();
+        return new OffsetAndMetadata(records.get(index).offset(), metadata);
+    }
+
+    private void commit(List<ProducerRecord> sends, GroupPositions member, OffsetAndMetadata position) {
+        final TopicPartition name = member.offsets().keySet().iterator().next();
+        context.outputs.commit(sends, member.withOffsets(Map.of(name, position)), () -> isAbandoned);
     }
 
     private void handleRecords() {
         final int attempt = retry == null ? 1 : retry.attempts() + 1;
-        do {
-            final List<ProducerRecord> sends;
-            try {
-                sends = context.handling.handle(records.get(handled), attempt);
-            } catch (Throwable e) {
-                handlerFailure = e;
+        final AtomicBoolean isPaused = context.handling.isPaused();
+        int count = 0;
+        while (!isPaused.get() && !isAbandoned) {
+            final List<ProducerRecord> sends = attempts.run(records, count, attempt);
+            if (sends == null) {
                 return;
-            } finally {
-                // The status that a handler has left must fail neither the sends nor the next handler.
-                Thread.interrupted();
             }
             if (!sends.isEmpty() && !isAbandoned) {
                 emit(sends);
             }
-            handled++;
+            count += attempts.size();
+            handled.lazySet(count);
             if (sentBytes == 0) {
-                completed.lazySet(handled);
+                completed.lazySet(count);
             }
-        } while (handled < records.size() && !isStopping && sentBytes < SENT_BYTES_MAX);
+            if (count == records.size() || isStopping || sentBytes >= SENT_BYTES_MAX) {
+                return;
+            }
+        }
     }
 
     private void emit(List<ProducerRecord> sends) {
@@ -186,15 +247,66 @@ final class Turn implements Runnable {
     }
 
     /** Interrupts the handler. The dispatcher no longer uses the outcome. Returns whether a handler was running. */
-    synchronized boolean abandon() {
+    synchronized boolean abandon(long nowNs) {
         final boolean wasAbandoned = isAbandoned;
         isAbandoned = true;
         cancel();
         if (worker == null || wasAbandoned) {
             return false;
         }
+        overdueNs = nowNs + Math.min(INTERRUPT_NS, overdueNs - nowNs);
         worker.interrupt();
         return true;
+    }
+
+    /** Returns true if the turn has no transaction in progress or committed. It then never begins one. */
+    boolean preventCommit() {
+        return mayCommit.getAndSet(false);
+    }
+
+    /** Returns whether the handler has called {@code System.exit}, whose shutdown hooks may close the listener. */
+    boolean isExiting() {
+        return Stream.of(stack()).anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
+    }
+
+    private synchronized StackTraceElement[] stack() {
+        return worker == null ? new StackTraceElement[0] : worker.getStackTrace();
+    }
+
+    /** The age of the turn stands for that of its attempt, because it begins none after its short slice. */
+    boolean isOverdue(long nowNs) {
+        return !hasWorkerLeft && !records.isEmpty() && Deadlines.passed(nowNs, overdueNs);
+    }
+
+    /** Describes an overdue turn, with the stack of its worker. Thread-safe. */
+    ListenerStatus.Failure asFailure(long nowNs) {
+        final ConsumedRecord record = records.get(Math.min(handled.get(), records.size() - 1));
+        final Throwable error = new TimeoutException(
+                "an attempt has not ended: elapsedMs=" + TimeUnit.NANOSECONDS.toMillis(nowNs - startNs)
+                        + "; give the handler's calls a timeout, or raise maxPollInterval if it needs longer");
+        error.setStackTrace(stack());
+        final int failed = retry == null ? 0 : retry.attempts();
+        return new ListenerStatus.Failure(record.partition(), record.offset(), failed, error, true);
+    }
+
+    long startNs() {
+        return startNs;
+    }
+
+    CrashSearch.@Nullable Mark mark() {
+        return mark;
+    }
+
+    boolean isStep() {
+        return mark != null && mark.isStep();
+    }
+
+    boolean isIsolated() {
+        return mark != null && mark.isIsolated();
+    }
+
+    boolean hasSent() {
+        return sentBytes > 0;
     }
 
     synchronized boolean isRunBy(Thread thread) {
@@ -222,9 +334,9 @@ final class Turn implements Runnable {
         return records;
     }
 
-    /** Returns the offset of the first record that a listener without transactions must not commit yet. */
+    /** Returns the offset of the first record that the dispatcher must not commit yet. */
     long uncommittableOffset() {
-        final int count = completed.get();
+        final int count = positions == null ? completed.get() : 0;
         return count < records.size() ? records.get(count).offset() : lastOffset() + 1;
     }
 
@@ -235,7 +347,7 @@ final class Turn implements Runnable {
     /** Returns the number of records that need no further turn. */
     int finished() {
         if (sendFailure == null) {
-            return handled;
+            return handled.get();
         }
         return positions == null ? completed.get() : 0;
     }
@@ -246,9 +358,8 @@ final class Turn implements Runnable {
         return sendFailure;
     }
 
-    /** Returns what the codec or the handler threw for the record after the handled ones, or null. */
-    @Nullable
-    Throwable handlerFailure() {
-        return handlerFailure;
+    /** An error in them belongs to the records after the handled ones. */
+    Attempts<?> attempts() {
+        return attempts;
     }
 }

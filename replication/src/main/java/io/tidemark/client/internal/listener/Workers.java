@@ -4,6 +4,7 @@ import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.log.thread.Runner;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Workers implements Executor {
     private final Runner runner;
-    private final int threadsMax;
+    private final IntSupplier threadsMax;
 
     // Guarded by this.
     private final ArrayDeque<Runnable> queue = new SafeDeque<>();
@@ -20,7 +21,7 @@ final class Workers implements Executor {
     private int idle;
     private boolean isClosed;
 
-    Workers(String name, int threadsMax) {
+    Workers(String name, IntSupplier threadsMax) {
         this.runner = new Runner(name);
         this.threadsMax = threadsMax;
     }
@@ -28,7 +29,7 @@ final class Workers implements Executor {
     /** The task must not throw. */
     @Override
     public synchronized void execute(Runnable task) {
-        if (idle <= queue.size() && threads < threadsMax) {
+        if (idle <= queue.size() && threads < threadsMax.getAsInt()) {
             runner.newThread(this::work).start();
             threads++;
         }

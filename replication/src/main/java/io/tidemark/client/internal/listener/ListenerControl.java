@@ -1,0 +1,71 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What the application holds of a listener. Each start makes a new {@link ClientListener}. Thread-safe. */
+final class ListenerControl implements Listener {
+    private final Listeners owner;
+    private final ListenerSettings settings;
+    private final Handling<?> handling;
+    private volatile @Nullable ClientListener latest;
+    private volatile boolean isClosed;
+
+    ListenerControl(Listeners owner, ListenerSettings settings, Handling<?> handling) {
+        this.owner = owner;
+        this.settings = settings;
+        this.handling = handling;
+    }
+
+    @Override
+    public ListenerStatus status() {
+        final ClientListener started = latest;
+        if (started != null) {
+            return started.status();
+        }
+        final boolean isPaused = handling.isPaused().get();
+        return new ListenerStatus(
+                settings.topic(), settings.group(), ListenerStatus.State.CLOSED, List.of(), List.of(), 0, 0, isPaused);
+    }
+
+    @Override
+    public void pause() {
+        handling.isPaused().set(true);
+    }
+
+    @Override
+    public void resume() {
+        handling.isPaused().set(false);
+    }
+
+    @Override
+    public synchronized void start() {
+        if (isClosed) {
+            throw new ClientClosedException("the listener is closed: " + settings.describe());
+        }
+        if (latest == null || latest.isClosed()) {
+            latest = owner.start(settings, handling);
+        }
+    }
+
+    /** Waits for the handlers without the lock, because they may call this class. */
+    @Override
+    public void stop() {
+        final ClientListener started;
+        synchronized (this) {
+            started = latest;
+        }
+        if (started != null) {
+            started.close();
+        }
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+        stop();
+    }
+}
