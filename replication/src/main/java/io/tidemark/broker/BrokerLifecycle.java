@@ -150,6 +150,7 @@ final class BrokerLifecycle {
                     security,
                     created.lanes().stream().map(LaneAgent::proxy).toList(),
                     monitor::state,
+                    conductor.lease()::isLapsed,
                     conductor::image,
                     metrics()::replicaSizes,
                     nanoClock,

@@ -6,10 +6,10 @@ public enum OnCoordinationLoss {
     STOP,
 
     /**
-     * Keeps serving reads, and produce requests with acks ALL for partitions that meet their min ISR and have at least
-     * two in-sync replicas. Acks NONE and LEADER are rejected. ISRs cannot change and there is no controller, so the
-     * failure of an in-sync replica blocks its partitions. Set this on all brokers, because followers must keep
-     * fetching too.
+     * The default. Keeps serving reads, and writes with acks ALL for partitions that meet their min ISR and have at
+     * least two in-sync replicas. Acks NONE and LEADER are rejected. ISRs cannot change and there is no controller, so
+     * the failure of an in-sync replica blocks its partitions. A broker stops if the cluster continues without it. All
+     * brokers need this value, because followers must keep fetching too.
      */
     CONTINUE_ACKS_ALL
 }

@@ -17,7 +17,7 @@ record ConductorState(
                 context,
                 new ConductorQueue(context.name(), ConductorQueue.CAPACITY),
                 view,
-                new LeaseHolder(),
+                new LeaseHolder(context.identity().outlivesSessions()),
                 new MissedElections(view),
                 new ConductorEventLogger(
                         context.identity().brokerId(),

@@ -46,7 +46,11 @@ final class ConductorWatchdog {
         BrokerSession guarded = session;
         // Read first: the conductor may resume and register again at any moment.
         long incarnation = lease.incarnation();
-        if (watchdog.isStalled(nowNs) && guarded != null && guarded.abandon()) {
+        if (!watchdog.isStalled(nowNs)) {
+            return;
+        }
+        lease.abandon(incarnation);
+        if (guarded != null && guarded.abandon()) {
             observer.fenced(incarnation, "the conductor is stalled, or the host does not call invoke()");
             log.conductorStalled();
         }

@@ -11,6 +11,7 @@ import io.tidemark.conductor.failure.ControllerEviction;
 import io.tidemark.conductor.failure.FailureDetector;
 import io.tidemark.conductor.failure.IsolatedLeaders;
 import io.tidemark.conductor.failure.PeerContext;
+import io.tidemark.conductor.failure.ReplacementDetector;
 import io.tidemark.conductor.failure.SilenceDetector;
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.BrokerSession;
@@ -63,6 +64,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     private final IsolatedLeaders isolatedLeaders;
     private final Incarnations incarnations;
     private final BrokerSession session;
+    private final ReplacementDetector replacement;
     private final MoveParticipant moves;
     private final ControlledShutdown shutdown;
     private final ClusterThrottle throttle;
@@ -125,6 +127,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
                 profile,
                 context.random(),
                 new SessionListener(this, incarnations, rollbacks, transport, handshakes, onRejected));
+        replacement = new ReplacementDetector(peers, self.sessionTtl(), session::endLapse);
         moves = new MoveParticipant(
                 context.stores(), coordination, session, queue, new MoveListener(this, incarnations, rollbacks));
         shutdown = new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, this);
@@ -182,6 +185,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
             count += detector.tick(nowNs);
             silence.tick(nowNs);
             isolatedLeaders.tick(nowNs);
+            replacement.tick(state.lease().isLapsed(), nowNs);
             count += metadata.tick(nowNs);
             count += state.missedElections().tick(metadata, nowNs);
             count += failedReplicas.tick(nowNs);

@@ -48,6 +48,7 @@ final class LaneWatchdog {
         String stalled = findStalled(nowNs);
         String unwritable = disk.writeProblem();
         if (unwritable != null) {
+            session.endLapse(unwritable);
             if (session.state() != BrokerSession.State.WAITING) {
                 session.lose(unwritable);
             }
@@ -56,6 +57,7 @@ final class LaneWatchdog {
         if (stalled == null) {
             return session.tick(nowNs);
         }
+        session.endLapse(stalled + " is stalled");
         if (session.registration() != null) {
             log.laneStalled(stalled);
             session.lose(stalled + " is stalled");

@@ -143,7 +143,7 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
                 new SyncRequests(sync),
                 new OffsetLookup(loads, this),
                 faults);
-        completion = new CompletionStage(connections::find, context);
+        completion = new CompletionStage(connections::find, context, barriers::confirm);
         rejections = new Rejections(completion, consumes);
         service = context.service().create(context, transport, this::nowNs);
         producerTimers = new ProducerTimers(partitions, service, nowNs());

@@ -220,7 +220,8 @@ final class GroupPartition {
             long bytes = exchange.bytesWith(reply);
             heldBytes += bytes;
             // A leader can be replaced while its lease is valid, and would then return outdated offsets.
-            long round = exchange.request instanceof GroupRequest.FetchOffsets ? replica.startRound() : NO_ROUND;
+            boolean mayBeReplaced = exchange.request instanceof GroupRequest.FetchOffsets || !replica.hasLease();
+            long round = mayBeReplaced ? replica.startRound() : NO_ROUND;
             held.add(new Held(
                     exchange, reply, bytes, replica.logEndOffset(), round, clock.getAsLong() + COMMIT_TIMEOUT_NS));
         }
@@ -257,7 +258,7 @@ final class GroupPartition {
 
     /** Returns the retriable error for a request that may be neither started nor acknowledged now, or null. */
     private @Nullable GroupReply obstacle(GroupRequest request) {
-        if (!isLeased(request)) {
+        if (!replica.mayAcknowledge()) {
             return leaseLost();
         }
         GroupReply unknown = request instanceof TransactionRequest.Add add
@@ -269,17 +270,6 @@ final class GroupPartition {
         String shortfall = CommitDurability.shortfall(
                 request, replica.state(), context.image().get());
         return shortfall == null ? null : error(ErrorCode.COORDINATOR_NOT_AVAILABLE, shortfall);
-    }
-
-    /** Without a lease another coordinator may have newer offsets, so at most the current members may continue. */
-    private boolean isLeased(GroupRequest request) {
-        return (request instanceof GroupRequest.Commit
-                        || request instanceof GroupRequest.Heartbeat
-                        || request instanceof TransactionRequest.Add
-                        || request instanceof TransactionRequest.Verify
-                        || request instanceof TransactionRequest.End)
-                ? replica.mayAcknowledge()
-                : replica.hasLease();
     }
 
     long deadlineNs() {

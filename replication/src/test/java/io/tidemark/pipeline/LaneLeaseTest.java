@@ -32,7 +32,7 @@ class LaneLeaseTest extends LaneFixture {
         return client.reply(id).code();
     }
 
-    // R=3, minIsr=2, no sessions: acks ALL and reads continue. Weaker acks and offsets requests are rejected.
+    // R=3, minIsr=2, no sessions: acks ALL and reads continue. Weaker acks are rejected.
     @Test
     void shouldContinueWithAcksAllOnly() {
         PartitionId pid = three();
@@ -45,8 +45,19 @@ class LaneLeaseTest extends LaneFixture {
         cluster.run();
         assertFalse(client.isReplied(none) && client.reply(none).code() == ErrorCode.NONE);
         assertEquals(List.of("v"), client.reply(read).values());
-        assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, client.reply(offsets).code());
+        assertEquals(ErrorCode.NONE, client.reply(offsets).code());
         assertEquals(1, cluster.node(2).log(pid).logEndOffset());
+    }
+
+    // The silent member may be the next leader, and may have reported a higher end.
+    @Test
+    void shouldReportNoOffsetsThatAMemberHasNotConfirmed() {
+        PartitionId pid = three();
+        leases(false);
+        cluster.node(3).transport().frozen = true;
+        long offsets = client.offsets(pid);
+        cluster.advanceMs(2000);
+        assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, client.reply(offsets).code());
     }
 
     // With minIsr=1 and no follower, nothing could fence a stale leader.

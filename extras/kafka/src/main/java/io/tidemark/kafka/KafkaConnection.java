@@ -134,14 +134,14 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
             ByteBuffer request = RequestReader.bytesOf(frame);
             memory.keep(socket.takeReservation());
             recheckMs = 1;
-            if (!socket.isOpen() && !listener.isReplaced()) {
+            if (!socket.isOpen() && !listener.isFenced()) {
                 dispatchAfterClose(takeWaiting());
             }
             hasPartsLeft = frame.bytesToFollow() > 0;
             if (hasPartsLeft && large == null) {
                 large = new LargeProduce(listener.apis().produce(), header -> newCall(Api.PRODUCE, header, 0));
             }
-            if (listener.isReplaced()) {
+            if (listener.isFenced()) {
                 // Even a reply to ApiVersions would reset a Java client's backoff, and it would never ask elsewhere.
                 close();
             } else if (!socket.isOpen()) {

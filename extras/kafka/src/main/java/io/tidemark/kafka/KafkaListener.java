@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 /** The agent that owns the Kafka port. A duty cycle visits only the connections that have work. */
 final class KafkaListener implements ProtocolListener {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
-    private static final long PARK_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long PARK_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final int FIELDS_MIN = 1 << 16;
     private static final int FIELDS_MAX = 1 << 20;
@@ -52,11 +52,11 @@ final class KafkaListener implements ProtocolListener {
     private volatile @Nullable Thread parkedThread;
     private @Nullable BrokerView broker;
     private @Nullable ApiRegistry apis;
-    private @Nullable ReplacementDetector replacement;
     private long acceptedCount;
     private boolean isServing;
     private boolean hasParked;
     private boolean mustCloseAll;
+    private boolean wasFenced;
 
     KafkaListener(Context context) {
         long budgetBytes = context.config().requestMemoryBytes();
@@ -74,8 +74,6 @@ final class KafkaListener implements ProtocolListener {
             transport = opened;
             Endpoint advertised = bind(opened);
             broker = new BrokerView(context, advertised, new PeerLinks(opened, timers, context.image()));
-            replacement =
-                    new ReplacementDetector(context, opened, timers, () -> connections.forEach(KafkaConnection::close));
             endpoint.complete(advertised);
         } catch (RuntimeException | Error e) {
             endpoint.completeExceptionally(e);
@@ -124,6 +122,9 @@ final class KafkaListener implements ProtocolListener {
             connections.forEach(KafkaConnection::wakeUp);
         }
         try {
+            boolean isNowFenced = isFenced();
+            mustCloseAll |= isNowFenced && !wasFenced;
+            wasFenced = isNowFenced;
             if (mustCloseAll) {
                 closeAll();
             }
@@ -181,9 +182,6 @@ final class KafkaListener implements ProtocolListener {
 
     private void closeAll() {
         connections.forEach(KafkaConnection::close);
-        if (replacement != null) {
-            replacement.resume();
-        }
         mustCloseAll = false;
     }
 
@@ -249,9 +247,10 @@ final class KafkaListener implements ProtocolListener {
         return isServing;
     }
 
-    /** Returns whether this broker is fenced while the cluster continues without it. */
-    boolean isReplaced() {
-        return replacement != null && replacement.isReplaced();
+    /** Returns whether the broker serves nothing. A Kafka client would keep asking it, unless it is disconnected. */
+    boolean isFenced() {
+        return context.state().get().status() == BrokerState.Status.FENCED
+                && !context.isLapsed().getAsBoolean();
     }
 
     RequestReader newReader(ByteBuffer request) {

@@ -11,7 +11,6 @@ import static io.tidemark.kafka.RecordRequests.send;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.broker.OnCoordinationLoss;
 import io.tidemark.client.NewTopic;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Broker 2 is the first leader. With {@code CONTINUE_ACKS_ALL} it gives its clients no error that would move them. */
+/** Broker 2 is the first leader. */
 @Tag("slow")
 class FencedBrokerTest {
     private static final String TOPIC = "events";
@@ -41,12 +40,8 @@ class FencedBrokerTest {
 
     @Test
     void shouldKeepClientsDuringAnOutageAndSendThemAwayOnceOthersContinue() throws Exception {
-        try (KafkaFixture cluster = KafkaFixture.start(
-                root,
-                3,
-                config -> config.lanes(1)
-                        .sessionTtl(Duration.ofSeconds(6))
-                        .onCoordinationLoss(OnCoordinationLoss.CONTINUE_ACKS_ALL))) {
+        try (KafkaFixture cluster =
+                KafkaFixture.start(root, 3, config -> config.lanes(1).sessionTtl(Duration.ofSeconds(6)))) {
             createTopic(cluster, NewTopic.builder(TOPIC).assignment(List.of(List.of(2, 3, 1))));
             String address = cluster.broker(2).kafkaAddress().orElseThrow();
             try (var producer = producer(cluster, "bootstrap.servers", address);

@@ -138,13 +138,12 @@ public final class BrokerAgents {
                 config.groupMemoryBytes(),
                 config.transactionalIdExpiration().toMillis(),
                 config.transactionalIdMemoryBytes());
-        createLanes(config, dependencies, throttle, isContinuing);
+        createLanes(config, dependencies, throttle);
         reportMemory(config);
         passLogEventsToLanes();
     }
 
-    private void createLanes(
-            BrokerConfig config, Dependencies dependencies, ReplicationThrottle throttle, boolean isContinuing) {
+    private void createLanes(BrokerConfig config, Dependencies dependencies, ReplicationThrottle throttle) {
         ConnectionHandoff handoff = new ConnectionHandoff(config.lanes());
         List<LaneProxy> proxies = new ArrayList<>();
         for (int number = 0; number < config.lanes(); number++) {
@@ -164,7 +163,7 @@ public final class BrokerAgents {
                     dependencies.nanoClock(),
                     conductor,
                     conductor::image,
-                    new LeaseRule(conductor.lease()::isValid, isContinuing, stores::isEmbedded),
+                    new LeaseRule(conductor.lease()::isValid, conductor.lease()::mayContinue, stores::isEmbedded),
                     counters,
                     handoff,
                     throttle,

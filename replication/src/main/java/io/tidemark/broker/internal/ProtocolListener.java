@@ -12,6 +12,7 @@ import io.tidemark.transport.local.LocalLane;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.EpochClock;
@@ -24,6 +25,7 @@ public interface ProtocolListener extends Agent {
      * What the listener shares with its broker.
      *
      * @param transports apply the broker's TLS and limits, and connect with its identity
+     * @param isLapsed tests whether the broker is serving without a lease, as during a coordination outage
      */
     record Context(
             BrokerConfig config,
@@ -32,6 +34,7 @@ public interface ProtocolListener extends Agent {
             BrokerSecurity security,
             List<? extends LocalLane> lanes,
             Supplier<BrokerState> state,
+            BooleanSupplier isLapsed,
             Supplier<ClusterImage> image,
             Supplier<Map<PartitionId, Long>> replicaSizes,
             NanoClock clock,

@@ -206,6 +206,16 @@ public final class BrokerSession {
         retryLater();
     }
 
+    /** Ends an incarnation that has outlived its session, if there is one, and makes the next attempt due. */
+    public void endLapse(String reason) {
+        if (hasLapsed && state != State.CLOSED) {
+            events.lost(reason);
+            hasLapsed = false;
+            backoff.reset();
+            nextAttemptNs = nowNs;
+        }
+    }
+
     /** Closes the session from the watchdog thread. Returns false if there is none or this was already done. */
     public boolean abandon() {
         Session current = session;
@@ -472,10 +482,7 @@ public final class BrokerSession {
             } else {
                 String reason = problem + "; no such broker replies at that address, so this one waits until its"
                         + " session has expired; if it is still running, stop it or give each broker its own id";
-                if (hasLapsed) {
-                    hasLapsed = false;
-                    events.lost(reason);
-                }
+                endLapse(reason);
                 failed(current, new BrokerIdInUseException(reason));
             }
         });
@@ -565,11 +572,8 @@ public final class BrokerSession {
 
     private void register(
             int current, Session with, String clusterId, BrokerRegistration broker, Optional<Entry> counter) {
-        if (hasLapsed) {
-            hasLapsed = false;
-            events.lost("the coordination service is reachable again, starting a new incarnation: incarnation="
-                    + broker.incarnation());
-        }
+        endLapse("the coordination service is reachable again, starting a new incarnation: incarnation="
+                + broker.incarnation());
         Key counterKey = MetadataKeys.brokerIncarnation(profile.brokerId());
         byte[] count = MetadataJson.encodeNumber(broker.incarnation());
         Txn.Builder txn = Txn.builder();

@@ -9,9 +9,16 @@ public final class LeaseHolder {
     /** This fraction of the session timeout must remain, as a margin for late renewals. */
     static final int MARGIN_DIVISOR = 3;
 
+    private final boolean outlivesSessions;
     private volatile @Nullable Lease lease;
+    /** Written by the thread of the conductor's watchdog. */
+    private volatile long abandoned = -1;
 
     private record Lease(Session session, long incarnation, Duration margin) {}
+
+    public LeaseHolder(boolean outlivesSessions) {
+        this.outlivesSessions = outlivesSessions;
+    }
 
     public void begin(Session session, long incarnation) {
         lease = new Lease(session, incarnation, session.ttl().dividedBy(MARGIN_DIVISOR));
@@ -19,6 +26,22 @@ public final class LeaseHolder {
 
     public void end() {
         lease = null;
+    }
+
+    /** Keeps an incarnation from continuing without a lease. A stalled conductor would not notice its replacement. */
+    public void abandon(long incarnation) {
+        abandoned = incarnation;
+    }
+
+    /** Returns whether the roles of the incarnation may serve without a valid lease (R10a). */
+    public boolean mayContinue(long incarnation) {
+        return outlivesSessions && incarnation > abandoned && incarnation == incarnation();
+    }
+
+    /** Returns whether the broker is serving without a valid lease. */
+    public boolean isLapsed() {
+        long current = incarnation();
+        return mayContinue(current) && !isValid(current);
     }
 
     /** Returns the incarnation that holds the lease, or -1. */

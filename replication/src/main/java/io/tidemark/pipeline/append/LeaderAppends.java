@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.append;
 
+import io.tidemark.image.ClusterImage;
 import io.tidemark.log.CorruptBatchException;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.InvalidBatchException;
@@ -23,6 +24,7 @@ import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.pipeline.state.TopicRules;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
+import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
 
@@ -36,6 +38,7 @@ import org.agrona.concurrent.EpochClock;
 final class LeaderAppends {
     private final EpochClock wallClock;
     private final LeaseRule lease;
+    private final Supplier<ClusterImage> image;
     private final LaneCounters counters;
     private final LaneFaults faults;
     private final FullLogs fullLogs;
@@ -46,6 +49,7 @@ final class LeaderAppends {
     LeaderAppends(LaneContext context, LaneFaults faults, FullLogs fullLogs) {
         this.wallClock = context.wallClock();
         this.lease = context.lease();
+        this.image = context.image();
         this.counters = context.counters();
         this.faults = faults;
         this.fullLogs = fullLogs;
@@ -123,7 +127,7 @@ final class LeaderAppends {
                             + " ZooKeeper's members; nothing was appended");
         } else if (epoch != ProduceRequest.ANY && epoch < state.leaderEpoch()) {
             event.fail(ErrorCode.STALE_EPOCH, null);
-        } else if (!lease.allows(acks, state)) {
+        } else if (!lease.allows(acks, state) || lacksLease(event.produce, partition, state)) {
             failUnstored(event, ErrorCode.COORDINATION_LOST);
         } else if (acks == AcksCode.ALL && !state.hasMinIsr()) {
             event.fail(
@@ -131,6 +135,22 @@ final class LeaderAppends {
                     "too few replicas in sync: partition=" + partition.id + ", isr=" + state.isr() + ", minIsr="
                             + state.effectiveMinIsr() + "; nothing was appended");
         }
+    }
+
+    /** Returns whether a request cannot continue without a lease, although other writes with acks ALL can (R10a). */
+    private boolean lacksLease(ProduceRequest request, LanePartition partition, PartitionState state) {
+        if (request.requiredEpoch() != ProduceRequest.ANY) {
+            // The application is told that this leadership ends with the session.
+            return lease.isLapsed(state.leader().incarnation());
+        }
+        return lease.mayMissUncleanElection(state) && (request.isConditional() || electsUncleanly(partition));
+    }
+
+    private boolean electsUncleanly(LanePartition partition) {
+        return image.get()
+                .topic(partition.id.topicId())
+                .filter(topic -> topic.config().isUncleanElectionAllowed())
+                .isPresent();
     }
 
     /** The code can also follow an append. A conditional request gets one that says that nothing was stored. */

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.completion;
 
+import io.tidemark.fetch.ServedPartition;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.connection.InboundConnection;
@@ -18,10 +19,14 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.RecordError;
+import io.tidemark.wire.sbe.MessageHeaderEncoder;
+import io.tidemark.wire.sbe.OffsetsReplyEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +44,7 @@ public final class CompletionStage {
 
     private final LongFunction<@Nullable InboundConnection> connections;
     private final LeaseRule lease;
+    private final Confirmations confirmations;
     private final LaneCounters counters;
     private final NanoClock clock;
     private final int pendingMax;
@@ -49,7 +55,15 @@ public final class CompletionStage {
     private long deadlineNs = NO_DEADLINE;
     private long leaseRetryNs = NO_DEADLINE;
 
-    public CompletionStage(LongFunction<@Nullable InboundConnection> connections, LaneContext context) {
+    /** Asks the followers whether this broker still leads a partition. */
+    @FunctionalInterface
+    public interface Confirmations {
+        void confirm(InboundConnection source, ServedPartition partition, long nowNs, Consumer<ErrorCode> then);
+    }
+
+    public CompletionStage(
+            LongFunction<@Nullable InboundConnection> connections, LaneContext context, Confirmations confirmations) {
+        this.confirmations = confirmations;
         this.connections = connections;
         this.lease = context.lease();
         this.counters = context.counters();
@@ -366,7 +380,26 @@ public final class CompletionStage {
                 .foundTimestamp(ok ? result.found().timestamp() : -1)
                 .foundEpoch(ok ? result.found().epoch() : -1)
                 .leaderEpoch(result.leaderEpoch() < 0 ? event.offsets.leaderEpoch() : result.leaderEpoch());
-        source.send(writer.buffer(), 0, writer.length());
+        if (ok
+                && partition != null
+                && !lease.isValid().test(partition.append.self().incarnation())) {
+            holdOffsets(source, partition);
+        } else {
+            source.send(writer.buffer(), 0, writer.length());
+        }
+    }
+
+    /** Holds the encoded reply until the followers confirm that no newer leader has reported higher offsets (R10a). */
+    private void holdOffsets(InboundConnection source, LanePartition partition) {
+        MutableDirectBuffer reply = Buffers.wrap(writer.copy());
+        confirmations.confirm(source, partition.served, clock.nanoTime(), outcome -> {
+            if (outcome != ErrorCode.NONE) {
+                new OffsetsReplyEncoder()
+                        .wrap(reply, MessageHeaderEncoder.ENCODED_LENGTH)
+                        .code(ErrorCode.OFFSET_NOT_AVAILABLE.code());
+            }
+            source.send(reply, 0, reply.capacity());
+        });
     }
 
     private void replyProduce(

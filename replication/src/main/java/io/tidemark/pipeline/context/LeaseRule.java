@@ -12,27 +12,37 @@ import java.util.function.LongPredicate;
  * Thread-safe.
  *
  * @param isValid tests whether the given incarnation's session is certainly still valid
- * @param continuesAcksAll whether acks ALL continues without a valid lease
+ * @param mayContinue tests whether the given incarnation continues with acks ALL without a valid lease
  * @param isStoreEmbedded tests whether the session is in an ensemble that the brokers run
  */
-public record LeaseRule(LongPredicate isValid, boolean continuesAcksAll, BooleanSupplier isStoreEmbedded) {
+public record LeaseRule(LongPredicate isValid, LongPredicate mayContinue, BooleanSupplier isStoreEmbedded) {
     /** Committing without a lease needs at least one follower that is still in this epoch. */
     private static final int MEMBERS_MIN = 2;
 
     public boolean allows(int acks, PartitionState state) {
         return isValid.test(state.leader().incarnation())
-                || (continuesAcksAll && acks == AcksCode.ALL && hasEnoughFollowers(state));
+                || (acks == AcksCode.ALL
+                        && mayContinue.test(state.leader().incarnation())
+                        && hasEnoughFollowers(state));
     }
 
-    private static boolean hasEnoughFollowers(PartitionState state) {
+    /** Returns whether an unclean election could have chosen a replica that takes no part in this leader's commits. */
+    public boolean mayMissUncleanElection(PartitionState state) {
+        return lacksReplica(state) && !isValid.test(state.leader().incarnation());
+    }
+
+    public static boolean lacksReplica(PartitionState state) {
+        return state.isr().size() < state.assignment().size();
+    }
+
+    public static boolean hasEnoughFollowers(PartitionState state) {
         return state.isr().size() >= Math.max(MEMBERS_MIN, state.effectiveMinIsr());
     }
 
     /**
-     * Returns whether this broker is continuing without a lease. It then neither changes ISRs nor reports end offsets,
-     * because a newer leader may have reported higher ones.
+     * Returns whether this broker is continuing without a lease. It then changes no ISR.
      */
     public boolean isLapsed(long incarnation) {
-        return continuesAcksAll && !isValid.test(incarnation);
+        return mayContinue.test(incarnation) && !isValid.test(incarnation);
     }
 }

@@ -238,8 +238,7 @@ public final class ProgressStage {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (leader.endOffsetForClients() == PartitionLeader.NO_OFFSET
                 || EvictedRecords.mayYield(partition.served)
-                || (awaitsLarger && event.offsets.findTimestamp() >= 0)
-                || context.lease().isLapsed(partition.append.self().incarnation())) {
+                || (awaitsLarger && event.offsets.findTimestamp() >= 0)) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else {
             event.offsetsResult.accepted(

@@ -16,6 +16,8 @@ import io.tidemark.wire.sbe.BarrierRequestDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves read barriers (R22). A request notes the leader's end offset and waits until the maximal ISR has confirmed a
@@ -28,7 +30,14 @@ public final class BarrierService {
     /** After this time the client is told what the request waits for, and asks again. */
     static final long WAIT_MAX_NS = 1_000_000_000L;
 
-    private record Request(InboundConnection source, long correlationId, long endOffset, long round, long sinceNs) {}
+    /** {@code then} is null for a client's barrier. Otherwise it receives the outcome, and sends the reply. */
+    private record Request(
+            InboundConnection source,
+            long correlationId,
+            long endOffset,
+            long round,
+            long sinceNs,
+            @Nullable Consumer<ErrorCode> then) {}
 
     /** The requests of one partition and leader epoch, oldest first. */
     private record Waiting(ServedPartition partition, PartitionLeader leader, ArrayDeque<Request> requests) {}
@@ -58,18 +67,36 @@ public final class BarrierService {
             reject(source, id, partition == null ? ErrorCode.UNKNOWN_TOPIC : ErrorCode.NOT_LEADER, "");
             return;
         }
-        String rejection = source.isOverfull() || requestCount >= requestsMax
-                ? "too many requests are waiting: barriers=" + requestCount + ", onConnection=" + source.pending()
-                : source.rejectWait();
+        String rejection = rejectWait(source);
         if (rejection != null) {
             reject(source, id, ErrorCode.BACK_PRESSURE, rejection);
             return;
         }
         // Earlier leaders may have committed anything below the epoch's start.
         long endOffset = Math.max(leader.highWatermark(), leader.epochStartOffset());
-        waitingFor(partition, leader).requests.addLast(new Request(source, id, endOffset, rounds.next(), nowNs));
+        add(partition, leader, new Request(source, id, endOffset, rounds.next(), nowNs, null));
+    }
+
+    /** Reports NONE once the followers have confirmed that this broker still leads, or else an error. */
+    public void confirm(InboundConnection source, ServedPartition partition, long nowNs, Consumer<ErrorCode> then) {
+        PartitionLeader leader = partition.leader();
+        if (leader == null || rejectWait(source) != null) {
+            then.accept(ErrorCode.BACK_PRESSURE);
+        } else {
+            add(partition, leader, new Request(source, -1, 0, rounds.next(), nowNs, then));
+        }
+    }
+
+    private @Nullable String rejectWait(InboundConnection source) {
+        return source.isOverfull() || requestCount >= requestsMax
+                ? "too many requests are waiting: barriers=" + requestCount + ", onConnection=" + source.pending()
+                : source.rejectWait();
+    }
+
+    private void add(ServedPartition partition, PartitionLeader leader, Request request) {
+        waitingFor(partition, leader).requests.addLast(request);
         requestCount++;
-        source.onParked();
+        request.source.onParked();
     }
 
     /** Starts a round for a service of the lane. */
@@ -83,7 +110,9 @@ public final class BarrierService {
     public boolean isConfirmed(
             ServedPartition partition, PartitionLeader leader, long round, long sinceNs, long nowNs) {
         Replica missing = BarrierRounds.unconfirmed(partition, leader, round);
-        if (missing == null || BarrierRounds.isTooOld(partition, missing)) {
+        if (missing == null
+                || (BarrierRounds.isTooOld(partition, missing)
+                        && lease.isValid().test(leader.state().leader().incarnation()))) {
             return true;
         }
         rounds.send(partition, leader, round);
@@ -144,7 +173,8 @@ public final class BarrierService {
                     ErrorCode.NOT_ENOUGH_REPLICAS,
                     "too few replicas are in sync: isrSize=" + state.isr().size() + ", minIsr="
                             + state.effectiveMinIsr() + "; start the missing brokers");
-        } else if (!lease.allows(AcksCode.ALL, state)) {
+        } else if (!lease.allows(AcksCode.ALL, state)
+                || (request.then == null && lease.mayMissUncleanElection(state))) {
             finishOldest(entry, ErrorCode.COORDINATION_LOST, "");
         } else if (missing == null && leader.highWatermark() >= request.endOffset) {
             finishOldest(entry, ErrorCode.NONE, "");
@@ -180,7 +210,11 @@ public final class BarrierService {
         Request request = entry.requests.removeFirst();
         requestCount--;
         request.source.onUnparked();
-        send(request.source, request.correlationId, code, code == ErrorCode.NONE ? request.endOffset : -1, message);
+        if (request.then == null) {
+            send(request.source, request.correlationId, code, code == ErrorCode.NONE ? request.endOffset : -1, message);
+        } else {
+            request.then.accept(code);
+        }
     }
 
     /** An empty message stands for the code's own text. */

@@ -49,7 +49,7 @@ class LeaseHolderRaceTest {
     // K-01: the lease is invalid as soon as its incarnation has ended.
     @Test
     void shouldNotBeValidBetweenTwoIncarnations() {
-        LeaseHolder lease = new LeaseHolder();
+        LeaseHolder lease = new LeaseHolder(false);
         Session session = endless();
         CompletableFuture<Integer> lane =
                 CompletableFuture.supplyAsync(() -> ask(lease), task -> new Thread(task).start());

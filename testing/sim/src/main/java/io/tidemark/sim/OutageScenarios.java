@@ -17,7 +17,7 @@ final class OutageScenarios {
     }
 
     // CONTINUE_ACKS_ALL: the leader is the only ISR member when the outage starts.
-    @Setup(minIsr = 1, continuesAcksAll = true)
+    @Setup(minIsr = 1)
     void shouldNotContinueDuringAnOutageAsTheOnlyIsrMember(Scenario scenario) {
         SimBroker leader = scenario.leader();
         scenario.isolate(leader);
@@ -33,6 +33,7 @@ final class OutageScenarios {
     }
 
     // K-01, F35: the leader's session expires while its conductor is stalled. Then the wall clock jumps back a day.
+    @Setup(continuesAcksAll = false)
     void shouldExpireTheLeaseWhenTheWallClockJumpsBack(Scenario scenario) {
         SimBroker old = scenario.leader();
         scenario.commit(3);

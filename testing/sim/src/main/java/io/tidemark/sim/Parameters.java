@@ -112,7 +112,7 @@ record Parameters(
                 pick(random, 0, 0, 1, 50),
                 new SplittableRandom(seed ^ 0x5eed0007L).nextInt(4) == 0,
                 pick(new SplittableRandom(seed ^ 0x5eed0008L), 1000, 2000, 2000, 5000, 5000, 5000, 10_000, 60_000),
-                new SplittableRandom(seed ^ 0x5eed0009L).nextInt(4) == 0,
+                new SplittableRandom(seed ^ 0x5eed0009L).nextInt(4) != 1,
                 pick(new SplittableRandom(seed ^ 0x5eed000bL), 1, 1, 2, 3),
                 pick(new SplittableRandom(seed ^ 0x5eed000cL), 0, 0, 0, 40),
                 new SplittableRandom(seed ^ 0x5eed0064L).nextInt(5) == 0,
@@ -126,7 +126,7 @@ record Parameters(
 
     /** The parameters that a scenario can choose besides the sizes of the cluster and topic. */
     record Modes(boolean fsynced, boolean continues, int lanes, int silenceMs, boolean windows) {
-        static final Modes DEFAULT = new Modes(false, false, 1, 0, false);
+        static final Modes DEFAULT = new Modes(false, true, 1, 0, false);
     }
 
     /** Returns ordinary, fixed parameters. */

@@ -27,7 +27,7 @@ import java.lang.annotation.Target;
     boolean fsynced() default false;
 
     /** Whether brokers use the CONTINUE_ACKS_ALL policy. */
-    boolean continuesAcksAll() default false;
+    boolean continuesAcksAll() default true;
 
     /** Whether the disks have the rules of Windows. */
     boolean windows() default false;

@@ -137,6 +137,7 @@ final class ElectionScenariosTest {
 
     // With the STOP policy there are no appends and no elections.
     @Test
+    @Setup(continuesAcksAll = false)
     void shouldRejectAppendsDuringACoordinationOutage(Scenario scenario) {
         scenario.commit(3);
         scenario.cluster.brokers().forEach(scenario::cutFromCoordination);

@@ -5,6 +5,7 @@ import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.OutageScenarios.cutAll;
 import static io.tidemark.sim.OutageScenarios.healAll;
 import static io.tidemark.sim.Scenario.SECOND_NS;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
@@ -16,8 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ScenarioExtension.class)
 final class OutageScenariosTest {
     @Test
-    @Setup(continuesAcksAll = true)
-    void shouldCommitDuringACoordinationOutageWhenConfiguredToContinue(Scenario scenario) {
+    void shouldCommitDuringACoordinationOutage(Scenario scenario) {
         scenario.commit(3);
         int epoch = scenario.record().leaderEpoch();
         cutAll(scenario);
@@ -34,7 +34,8 @@ final class OutageScenariosTest {
 
     // Nothing is acknowledged during the outage, and nothing is lost.
     @Test
-    void shouldStopDuringACoordinationOutageByDefault(Scenario scenario) {
+    @Setup(continuesAcksAll = false)
+    void shouldStopDuringACoordinationOutageIfConfigured(Scenario scenario) {
         scenario.commit(3);
         cutAll(scenario);
         Sent sent = scenario.send(1)[0];
@@ -46,7 +47,6 @@ final class OutageScenariosTest {
 
     // CONTINUE_ACKS_ALL: only the leader loses the service, and another is elected.
     @Test
-    @Setup(continuesAcksAll = true)
     void shouldNotCommitOnALeaderThatMissedItsReplacement(Scenario scenario) {
         SimBroker old = scenario.leader();
         scenario.commit(3);
@@ -62,6 +62,59 @@ final class OutageScenariosTest {
         scenario.commit(5);
         scenario.healCoordination(old);
         scenario.awaitInSync(old, true);
+    }
+
+    // R10b: its clients would otherwise wait for commits and records that never come.
+    @Test
+    void shouldStopALeaderThatAloneHasLostTheStore(Scenario scenario) {
+        assertStopsWhenReplaced(scenario, scenario.leader());
+    }
+
+    @Test
+    void shouldStopALeaderThatHasLostTheStoreAndTheOtherBrokers(Scenario scenario) {
+        scenario.isolate(scenario.leader());
+        assertStopsWhenReplaced(scenario, scenario.leader());
+    }
+
+    private static void assertStopsWhenReplaced(Scenario scenario, SimBroker old) {
+        scenario.cutFromCoordination(old);
+        scenario.awaitUnregistered(old);
+        scenario.runFor(SECOND_NS);
+        assertFalse(isContinuing(scenario, old));
+        scenario.commit(3);
+    }
+
+    private static boolean isContinuing(Scenario scenario, SimBroker broker) {
+        return scenario.process(broker).broker.conductor().lease().isLapsed();
+    }
+
+    @Test
+    void shouldContinueWhileHalfOfTheOtherBrokersReply(Scenario scenario) {
+        SimBroker leader = scenario.leader();
+        SimBroker first = scenario.replica(0, leader);
+        SimBroker second = scenario.replica(0, leader, first);
+        cutAll(scenario);
+        scenario.kill(first);
+        scenario.runFor(10 * SECOND_NS);
+        assertTrue(isContinuing(scenario, leader));
+        scenario.kill(second);
+        scenario.await("the end of the incarnation", () -> !isContinuing(scenario, leader));
+    }
+
+    @Test
+    void shouldNotContinueWithAStalledConductor(Scenario scenario) {
+        cutAll(scenario);
+        scenario.process(scenario.leader()).stallConductor(20 * SECOND_NS);
+        scenario.runFor(10 * SECOND_NS);
+        assertFalse(isContinuing(scenario, scenario.leader()));
+    }
+
+    @Test
+    void shouldNotContinueWithAStalledLane(Scenario scenario) {
+        cutAll(scenario);
+        scenario.process(scenario.leader()).stallLanes(20 * SECOND_NS);
+        scenario.runFor(10 * SECOND_NS);
+        assertFalse(isContinuing(scenario, scenario.leader()));
     }
 
     // RP-23, DLedger #325: the returning follower rejoins the ISR without causing an election.
