@@ -73,6 +73,26 @@ final class ReadinessTest {
     }
 
     @Test
+    @Tag("slow")
+    void shouldNameTheTopicsThatRejectWritesAndStayReady() {
+        try (Cluster cluster = new Cluster(root)) {
+            Broker survivor = cluster.start(1, config -> config.httpListen(ANY_PORT));
+            cluster.start(2);
+            cluster.awaitBrokersKnown();
+            List<String> topics =
+                    "abcdefghijk".chars().mapToObj(Character::toString).toList();
+            topics.forEach(topic -> survivor.client().admin().createTopic(topic, 1, 2));
+            cluster.close(2);
+
+            Cluster.await("the topics", () -> survivor.health().reason().contains("count=11, topics=[a, b"));
+            assertEquals(topics.subList(0, 10), survivor.health().unwritableTopics());
+            assertProbes(survivor, "200 RUNNING", "200 READY");
+            cluster.start(2);
+            Cluster.await("min ISR", () -> survivor.health().unwritableTopics().isEmpty());
+        }
+    }
+
+    @Test
     void shouldBeReadyFromTheStartUntilTheCloseBegins() {
         Broker broker =
                 Broker.start(SingleBroker.config(root).httpListen(ANY_PORT).build());
@@ -148,7 +168,7 @@ final class ReadinessTest {
                 awaitReady(id == 3 ? startHoldable(cluster, id) : cluster.start(id));
                 if (id < 3) {
                     String reason = cluster.broker(id).health().reason();
-                    assertTrue(reason.endsWith("skipped as offline: count=1, partitions=[t-0]"), reason);
+                    assertTrue(reason.contains("skipped as offline: count=1, partitions=[t-0]; topics reject"), reason);
                 }
             }
             Cluster.await(

@@ -140,14 +140,18 @@ final class HealthCheck {
 
     static Result ofBroker(int brokerId, BrokerState state, BrokerHealth health, List<EnsembleMember> members) {
         String status = switch (state.status()) {
-            case RUNNING -> health.isHealthy() ? "UP" : "OUT_OF_SERVICE";
-            case STARTING, FENCED -> "OUT_OF_SERVICE";
+            case RUNNING, FENCED -> health.isHealthy() ? "UP" : "OUT_OF_SERVICE";
+            case STARTING -> "OUT_OF_SERVICE";
             case FAILED, CLOSED -> "DOWN";
         };
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("brokerId", brokerId);
         details.put("state", state.status().name());
-        details.put("reason", health.isHealthy() ? state.reason() : health.reason());
+        details.put(
+                "reason", health.isHealthy() && health.unwritableTopics().isEmpty() ? state.reason() : health.reason());
+        if (!health.unwritableTopics().isEmpty()) {
+            details.put("unwritableTopics", health.unwritableTopics());
+        }
         details.put("ready", health.isReady());
         details.put("readyReason", health.reason());
         if (!members.isEmpty()) {

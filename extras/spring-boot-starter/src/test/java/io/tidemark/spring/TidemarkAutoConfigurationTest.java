@@ -316,6 +316,17 @@ final class TidemarkAutoConfigurationTest {
     }
 
     @Test
+    void shouldKeepABrokerThatServesInServiceAndNameTheTopicsThatRejectWrites() {
+        var fenced = new BrokerState(BrokerState.Status.FENCED, "the session expired", Optional.empty());
+
+        HealthCheck.Result health =
+                HealthCheck.ofBroker(1, fenced, new BrokerHealth(true, true, "advice", List.of("orders")), List.of());
+        assertEquals("UP", health.status());
+        assertEquals("advice", health.details().get("reason"));
+        assertEquals(List.of("orders"), health.details().get("unwritableTopics"));
+    }
+
+    @Test
     void shouldTakeAFencedBrokerOutOfService() {
         var fenced = new BrokerState(BrokerState.Status.FENCED, "the session expired", Optional.empty());
 

@@ -3,14 +3,20 @@ package io.tidemark.broker.internal;
 import io.tidemark.broker.BrokerHealth;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.conductor.CatchUp;
+import io.tidemark.conductor.ConductorAgent;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether a broker is healthy and ready, from what its threads have published. Thread-safe; never blocks. */
 public final class Probes {
-    /** The outcome of a probe; {@code status} is a {@link BrokerState.Status} or a finer stage of {@code RUNNING}. */
-    public record Result(boolean isPassed, String status, String reason) {}
+    /** The outcome of a probe; {@code status} is a {@link BrokerState.Status} or a finer stage of one. */
+    public record Result(boolean isPassed, String status, String reason, List<String> unwritableTopics) {
+        Result(boolean isPassed, String status, String reason) {
+            this(isPassed, status, reason, List.of());
+        }
+    }
 
     private final Supplier<BrokerState> state;
     private final Supplier<@Nullable BrokerAgents> agents;
@@ -28,23 +34,47 @@ public final class Probes {
     }
 
     public Result health() {
+        return withTopics(ownHealth());
+    }
+
+    /** Such topics fail no probe, because removing or restarting the remaining brokers would not help them. */
+    private Result withTopics(Result own) {
+        BrokerAgents running = agents.get();
+        if (running == null || !(own.isPassed() || state.get().isRunning())) {
+            return own;
+        }
+        UnwritableTopics topics = UnwritableTopics.of(
+                running.conductor().image(), running.conductor().lease().isLapsed());
+        return new Result(own.isPassed(), own.status(), own.reason() + topics.clause(), topics.names());
+    }
+
+    /** A broker without others can commit nothing during an outage. */
+    private static boolean isContinuing(BrokerState current, ConductorAgent conductor) {
+        return current.status() == BrokerState.Status.FENCED
+                && conductor.lease().isLapsed()
+                && conductor.image().brokers().size() > 1;
+    }
+
+    private Result ownHealth() {
         BrokerState current = state.get();
         BrokerAgents running = agents.get();
-        if (!current.isRunning() || running == null) {
+        if (running == null || !(current.isRunning() || isContinuing(current, running.conductor()))) {
             return new Result(false, current.status().name(), current.reason());
         }
         if (isStopping) {
             return new Result(false, "STOPPING", "the broker is shutting down");
         }
-        Optional<String> problem =
-                running.watchProblem().or(running::replicaProblem).or(running.certificates()::problem);
+        Optional<String> problem = running.watchProblem()
+                .filter(ignored -> current.isRunning())
+                .or(running::replicaProblem)
+                .or(running.certificates()::problem);
         return problem.isPresent()
                 ? new Result(false, "DEGRADED", problem.get())
-                : new Result(true, current.status().name(), current.reason());
+                : new Result(true, current.isRunning() ? "RUNNING" : "CONTINUING", current.reason());
     }
 
     public Result readiness() {
-        return readiness(health());
+        return withTopics(readiness(ownHealth()));
     }
 
     private Result readiness(Result health) {
@@ -57,8 +87,9 @@ public final class Probes {
     }
 
     public BrokerHealth both() {
-        Result health = health();
-        Result readiness = readiness(health);
-        return new BrokerHealth(health.isPassed(), readiness.isPassed(), readiness.reason());
+        Result health = ownHealth();
+        Result readiness = withTopics(readiness(health));
+        return new BrokerHealth(
+                health.isPassed(), readiness.isPassed(), readiness.reason(), readiness.unwritableTopics());
     }
 }

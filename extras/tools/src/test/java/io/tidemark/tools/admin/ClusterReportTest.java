@@ -104,7 +104,8 @@ class ClusterReportTest {
                                 "a broker is down: broker=3",
                                 "partitions need attention: offline=3",
                                 "partitions need attention: belowMinIsr=1",
-                                "partitions need attention: underReplicated=2"),
+                                "partitions need attention: underReplicated=2",
+                                "topics reject writes with acks ALL: t; start the missing brokers, or lower min.isr"),
                         List.of()),
                 ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L)), List.of()));
     }

@@ -181,6 +181,9 @@ public final class BrokerHttp {
             json.writeStringField("status", probe.status());
             json.writeNumberField("brokerId", config.brokerId());
             json.writeStringField("reason", probe.reason());
+            if (!probe.unwritableTopics().isEmpty()) {
+                Json.values(json, "unwritableTopics", probe.unwritableTopics());
+            }
             if (!members.isEmpty()) {
                 ClusterStatus.writeEnsemble(json, members);
             }

@@ -65,6 +65,15 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
                 problems.add("partitions need attention: " + concern.text() + "=" + places.size());
             }
         });
+        List<String> unwritable =
+                report.troubled().getOrDefault(ClusterReport.Concern.BELOW_MIN_ISR, List.of()).stream()
+                        .map(ClusterReport.Place::topic)
+                        .distinct()
+                        .toList();
+        if (!unwritable.isEmpty()) {
+            problems.add("topics reject writes with acks ALL: " + firstOf(unwritable)
+                    + "; start the missing brokers, or lower min.isr");
+        }
         problems.addAll(offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of())));
         if (disconnected.isEmpty()) {
             return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);

@@ -1,0 +1,36 @@
+package io.tidemark.broker.internal;
+
+import io.tidemark.image.ClusterImage;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.context.LeaseRule;
+import java.util.List;
+import java.util.TreeSet;
+
+/**
+ * The topics that have a partition that rejects writes with acks ALL, according to a broker's metadata.
+ *
+ * @param names the first names in alphabetical order
+ * @param clause the text to append to a probe's reason; empty if there is no such topic
+ */
+record UnwritableTopics(List<String> names, String clause) {
+    private static final int NAMES_MAX = 10;
+
+    static UnwritableTopics of(ClusterImage image, boolean isOutage) {
+        TreeSet<String> all = new TreeSet<>();
+        image.forEachPartition((id, known) -> image.topic(id.topicId()).ifPresent(topic -> {
+            PartitionState state = known.state();
+            boolean needsLease = !LeaseRule.hasEnoughFollowers(state)
+                    || (topic.config().isUncleanElectionAllowed() && LeaseRule.lacksReplica(state));
+            if (!state.hasMinIsr() || image.offlineReasons().containsKey(id) || (isOutage && needsLease)) {
+                all.add(topic.name());
+            }
+        }));
+        List<String> names = all.stream().limit(NAMES_MAX).toList();
+        String advice = isOutage
+                ? "restore the connection to the coordination store"
+                : "start the missing brokers, or lower min.isr if the partition has a leader";
+        String clause = "; topics reject writes because too few replicas are in sync: count=" + all.size() + ", topics="
+                + names + "; " + advice;
+        return new UnwritableTopics(names, all.isEmpty() ? "" : clause);
+    }
+}
