@@ -1,6 +1,7 @@
 package io.tidemark.coordination;
 
 import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.spi.UriLogin;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
@@ -26,18 +27,14 @@ public final class Coordinations {
 
     /**
      * Parses a URI as {@link #open(String, CoordinationConfig)} does. A {@code local:} path may contain spaces, and on
-     * Windows it may be written as {@code local:C:\data}.
+     * Windows it may be written as {@code local:C:\data}. The result includes a password, so do not log it.
      *
      * @throws IllegalArgumentException if the string is not a URI
      */
     public static URI parse(String uri) {
-        // Users paste their application's connection string, and callers quote the URI in logs and errors.
-        if (uri.matches("(?is)\\s*(jdbc:postgres.*|postgres(ql)?:.*password=.*|postgresql:.*//[^?]*@.*)")) {
-            throw new IllegalArgumentException("not a coordination URI: it is a JDBC URL or contains credentials; use"
-                    + " postgresql://HOST:5432/DATABASE/CLUSTER, and give the user and password in a credentials file");
-        }
+        String normal = UriLogin.of(uri).reveal();
         try {
-            return new URI(uri.equals("local:") ? "local:memory" : LocalUri.quote(uri));
+            return new URI(uri.equals("local:") ? "local:memory" : LocalUri.quote(normal));
         } catch (URISyntaxException malformed) {
             throw new IllegalArgumentException("not a coordination URI: " + malformed.getReason()
                     + (uri.contains("[") && uri.contains(",") ? "; list IPv6 hosts by name" : "")
@@ -56,7 +53,8 @@ public final class Coordinations {
      */
     public static Coordination open(URI uri, CoordinationConfig config) {
         Objects.requireNonNull(config, "config");
-        return provider(uri).open(uri, config);
+        URI normal = UriLogin.isConnectionString(uri.toString()) ? parse(uri.toString()) : uri;
+        return provider(normal).open(normal, config);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.security.SecurityConfig;
@@ -163,14 +164,18 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.DATA_DIRECTORY.get(values.byName);
     }
 
-    /** Returns the URI of the coordination service. */
+    /** Returns the URI of the coordination service. A password in it moves to {@link #coordinationSecurity}. */
     public String coordination() {
-        return BrokerSetting.COORDINATION.get(values.byName);
+        return login().uri();
+    }
+
+    private UriLogin login() {
+        return UriLogin.of(BrokerSetting.COORDINATION.get(values.byName));
     }
 
     /** Returns the credentials and TLS settings for the coordination service. */
     public CoordinationSecurity coordinationSecurity() {
-        return BrokerSetting.COORDINATION_SECURITY.get(values.byName);
+        return login().addTo(BrokerSetting.COORDINATION_SECURITY.get(values.byName));
     }
 
     /** Returns the file with the credentials for the target of a live move; an empty path for the default. */
@@ -459,7 +464,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
     @Override
     public String toString() {
         return BrokerSetting.all().stream()
-                .map(setting -> setting.name() + "=" + setting.get(values.byName))
+                .map(setting -> setting.name() + "="
+                        + (setting.equals(BrokerSetting.COORDINATION) ? coordination() : setting.get(values.byName)))
                 .collect(Collectors.joining(", ", "BrokerConfig[", "]"));
     }
 

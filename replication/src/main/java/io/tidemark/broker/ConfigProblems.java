@@ -1,6 +1,8 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.text.LogText;
@@ -42,7 +44,7 @@ final class ConfigProblems {
         if (BrokerSetting.DATA_DIRECTORY.get(values).toString().isEmpty()) {
             add("dataDirectory must be set");
         }
-        checkCoordination(BrokerSetting.COORDINATION.get(values));
+        checkCoordination(BrokerSetting.COORDINATION.get(values), BrokerSetting.COORDINATION_SECURITY.get(values));
         checkHosts(BrokerSetting.HOST.get(values), BrokerSetting.ADVERTISED_HOST.get(values));
         checkKafka(values);
         checkRack(BrokerSetting.RACK.get(values));
@@ -54,13 +56,14 @@ final class ConfigProblems {
         BrokerSetting.CONTROLLER.get(values).check(this);
     }
 
-    private void checkCoordination(String coordination) {
+    private void checkCoordination(String coordination, CoordinationSecurity security) {
         String hint = "; give a URI such as zk://127.0.0.1:2181/tidemark or local:";
         if (coordination.isBlank()) {
             problems.add("coordination must be set" + hint);
             return;
         }
         try {
+            var unused = UriLogin.of(coordination).addTo(security);
             URI uri = Coordinations.parse(coordination);
             if (uri.getRawAuthority() != null && uri.getRawAuthority().indexOf('@') >= 0) {
                 // Omit the URI: it may contain a password.

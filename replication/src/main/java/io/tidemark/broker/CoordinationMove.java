@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.move.LiveMove;
 import io.tidemark.move.MoveFailure;
 import io.tidemark.move.Store;
@@ -39,7 +40,10 @@ record CoordinationMove(
         return agents.coordinationStore().name();
     }
 
-    void run(String uri, CoordinationSecurity credentials, boolean isDryRun) {
+    void run(String givenUri, CoordinationSecurity given, boolean isDryRun) {
+        UriLogin login = UriLogin.of(givenUri);
+        String uri = login.uri();
+        CoordinationSecurity credentials = login.addTo(given);
         if (uri.toLowerCase(Locale.ROOT).startsWith("local:")) {
             throw new IllegalArgumentException("a running broker cannot move to a local store: uri=" + uri);
         }

@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +35,8 @@ final class NextCoordinationFile {
         }
         try {
             Properties properties = TypedText.properties(SystemSeam.readFile(file, BYTES_MAX));
-            if (!uri.equals(properties.getProperty(URI, "").strip())) {
+            UriLogin login = UriLogin.of(properties.getProperty(URI, "").strip());
+            if (!uri.equals(login.uri())) {
                 throw new IllegalArgumentException("it needs the line " + URI + "=" + uri
                         + "; remove the file if that store needs no credentials");
             }
@@ -48,7 +50,7 @@ final class NextCoordinationFile {
                     .ifPresent(key -> {
                         throw new IllegalArgumentException("write " + PREFIX + key + " instead of " + key);
                     });
-            return CoordinationSecurity.from(settings);
+            return login.addTo(CoordinationSecurity.from(settings));
         } catch (IOException | IllegalArgumentException unusable) {
             throw new IllegalArgumentException(
                     "the settings for the next store are unusable: file=" + file + ": " + unusable.getMessage());

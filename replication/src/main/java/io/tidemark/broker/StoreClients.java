@@ -9,6 +9,7 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;
@@ -58,7 +59,8 @@ final class StoreClients implements StoreOpener {
     }
 
     void setNext(String uri, CoordinationSecurity security) {
-        next = Map.entry(uri, security);
+        UriLogin login = UriLogin.of(uri);
+        next = Map.entry(login.uri(), login.addTo(security));
     }
 
     /** Opens a client on the calling thread. */

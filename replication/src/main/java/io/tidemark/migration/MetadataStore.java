@@ -7,6 +7,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.move.Store;
 import java.net.URI;
 import java.nio.file.Files;
@@ -27,7 +28,8 @@ public final class MetadataStore implements AutoCloseable {
     private @Nullable Coordination client;
 
     private MetadataStore(String name, Supplier<Coordination> opener, boolean ownsClient, boolean exists) {
-        this.name = name;
+        this.name =
+                name.matches("(?is)\\s*postgres(ql)?://.*") ? UriLogin.of(name).uri() : name;
         this.opener = opener;
         this.ownsClient = ownsClient;
         this.client = exists ? opener.get() : null;

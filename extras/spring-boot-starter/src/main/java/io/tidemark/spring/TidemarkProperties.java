@@ -140,7 +140,10 @@ final class TidemarkProperties {
         try {
             return Optional.of(resolve(text));
         } catch (IllegalArgumentException unresolved) {
-            boolean isSecret = key.name().endsWith("password") || key.name().endsWith("jaas.config");
+            boolean isSecret = key.name().endsWith("password")
+                    || key.name().endsWith("jaas.config")
+                    || text.contains("@")
+                    || text.contains("password=");
             throw new InvalidPropertiesException("a placeholder has no value: key=" + key.property()
                     + (isSecret ? "" : ", value=" + LogText.escape(text)));
         }

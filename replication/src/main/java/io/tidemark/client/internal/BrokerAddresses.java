@@ -12,6 +12,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -51,7 +52,7 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
             throw new IllegalArgumentException("brokers are not reached over HTTP; give a broker's native port as"
                     + " HOST:PORT, or an etcd server as etcd://HOST:PORT/PATH");
         }
-        return plain.contains("://") || plain.startsWith("local:")
+        return plain.contains("://") || plain.startsWith("local:") || UriLogin.isConnectionString(plain)
                 ? registered(plain, config, MARKERS_MAX)
                 : new BrokerAddresses(HostPort.parse(plain), "");
     }
@@ -72,7 +73,8 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
         return plain;
     }
 
-    private static BrokerAddresses registered(String uri, ClientConfig config, int markersLeft) {
+    private static BrokerAddresses registered(String target, ClientConfig config, int markersLeft) {
+        final String uri = UriLogin.of(target).uri();
         // A coordination back end accepts 1 ms to 1 hour.
         final Duration timeout =
                 Duration.ofMillis(Math.max(1, Math.min(Duration.ofHours(1).toMillis(), timeoutMs(config))));
@@ -85,7 +87,7 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
         final List<HostPort> addresses = new ArrayList<>();
         final Optional<Entry> clusterId;
         final Optional<StoreMarker> marker;
-        try (Coordination coordination = Coordinations.open(uri, times)) {
+        try (Coordination coordination = Coordinations.open(target, times)) {
             final var listing = coordination
                     .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
                     .toCompletableFuture();

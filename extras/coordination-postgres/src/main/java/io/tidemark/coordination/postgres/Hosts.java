@@ -3,6 +3,7 @@ package io.tidemark.coordination.postgres;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.postgres.internal.DriverSockets;
 import io.tidemark.coordination.spi.TlsCache;
@@ -27,14 +28,20 @@ final class Hosts implements Connector {
 
     private final PostgresAddress address;
     private final CoordinationConfig config;
+    private final CoordinationSecurity security;
     private final Optional<TlsCache> tls;
     private volatile @Nullable String primary;
 
-    Hosts(PostgresAddress address, CoordinationConfig config) {
+    Hosts(PostgresAddress address, CoordinationConfig config, CoordinationSecurity security) {
         this.address = address;
         this.config = config;
-        this.tls = config.tls().map(TlsCache::new);
-        config.credentials().ifPresent(credentials -> {
+        this.security = security;
+        this.tls = security.tls().map(TlsCache::new);
+        if (tls.isPresent() && address.properties().containsKey("sslrootcert")) {
+            throw new IllegalArgumentException(
+                    "the PostgreSQL URI has sslrootcert, and there are tls settings; remove one");
+        }
+        security.credentials().ifPresent(credentials -> {
             if (credentials.method() != Credentials.Method.PASSWORD) {
                 throw new IllegalArgumentException("PostgreSQL needs credentials with method=password, also for SCRAM");
             }
@@ -107,14 +114,15 @@ final class Hosts implements Connector {
         // Any other value, which DriverManager may supply, makes the driver connect on a thread of its own.
         properties.setProperty("loginTimeout", "0");
         properties.setProperty("socketFactory", DriverSockets.class.getName());
+        properties.putAll(address.properties());
         if (tls.isPresent()) {
-            properties.setProperty("sslmode", "require");
+            properties.compute("sslmode", (name, mode) -> "verify-full".equals(mode) ? mode : "require");
             properties.setProperty("sslfactory", DriverSockets.class.getName());
         }
         if (!address.user().isEmpty()) {
             properties.setProperty("user", address.user());
         }
-        config.credentials().ifPresent(credentials -> {
+        security.credentials().ifPresent(credentials -> {
             properties.setProperty("user", credentials.user());
             properties.setProperty("password", credentials.password().reveal());
         });

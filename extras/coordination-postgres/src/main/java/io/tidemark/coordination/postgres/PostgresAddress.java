@@ -1,5 +1,6 @@
 package io.tidemark.coordination.postgres;
 
+import io.tidemark.coordination.spi.UriLogin;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
@@ -14,20 +15,19 @@ import java.util.stream.Stream;
  *
  * @param hosts each with its port, in the order in which they are tried
  * @param user the role to use if there are no credentials; empty for the name of the operating system's user
+ * @param properties for the driver
  */
-record PostgresAddress(List<String> hosts, String database, String user, Location location) {
+record PostgresAddress(
+        List<String> hosts, String database, String user, Location location, Map<String, String> properties) {
     private static final Pattern HOST = Pattern.compile("([\\w.-]+|\\[[0-9a-fA-F:.]+])(?::(\\d{1,5}))?");
     private static final Pattern PATH = Pattern.compile("/([^/]+)(?:/(.+?))??/?");
     private static final int DEFAULT_PORT = 5432;
     private static final int PORT_MAX = 65_535;
     private static final int HOSTS_MAX = 16;
 
-    static PostgresAddress parse(URI uri) {
+    static PostgresAddress parse(UriLogin login) {
+        URI uri = URI.create(login.uri());
         String authority = Objects.requireNonNullElse(uri.getRawAuthority(), "");
-        if (authority.indexOf('@') >= 0) {
-            throw invalid(
-                    "it contains credentials; remove the part before the '@', and give them in a credentials file");
-        }
         List<String> hosts = Stream.of(authority.split(",", -1))
                 .map(PostgresAddress::host)
                 .distinct()
@@ -35,16 +35,16 @@ record PostgresAddress(List<String> hosts, String database, String user, Locatio
         if (hosts.size() > HOSTS_MAX) {
             throw invalid("it has more than " + HOSTS_MAX + " hosts");
         }
-        Matcher path = PATH.matcher(uri.getPath());
+        Map<String, String> options = options(uri);
+        String user = Objects.requireNonNullElse(options.remove("user"), "");
+        String schema = Objects.requireNonNullElse(options.remove("schema"), "");
+        // As in libpq, the default database has the user's name.
+        Matcher path = PATH.matcher(uri.getPath().length() > 1 ? uri.getPath() : "/" + user);
         if (!path.matches()) {
             throw invalid("it names no database");
         }
-        Map<String, String> options = options(uri);
-        return new PostgresAddress(
-                hosts,
-                path.group(1),
-                options.getOrDefault("user", ""),
-                Location.of(options.getOrDefault("schema", ""), Objects.requireNonNullElse(path.group(2), "tidemark")));
+        Location location = Location.of(schema, Objects.requireNonNullElse(path.group(2), "tidemark"));
+        return new PostgresAddress(hosts, path.group(1), user, location, UriParameters.toProperties(options));
     }
 
     private static String host(String text) {
@@ -58,21 +58,18 @@ record PostgresAddress(List<String> hosts, String database, String user, Locatio
 
     private static Map<String, String> options(URI uri) {
         Map<String, String> options = new HashMap<>();
-        if (uri.getRawFragment() != null) {
-            throw invalid("it contains a '#'");
-        }
         for (String option :
-                uri.getQuery() == null ? new String[0] : uri.getQuery().split("&", -1)) {
+                uri.getRawQuery() == null ? new String[0] : uri.getRawQuery().split("&", -1)) {
             String[] parts = option.split("=", 2);
-            if (!option.matches("(schema|user)=.+") || options.put(parts[0], parts[1]) != null) {
-                throw invalid("its only options are schema=NAME and user=NAME, once each; give a password in a"
-                        + " credentials file, and TLS in the tls settings");
+            if (parts[1].isEmpty()) {
+                throw invalid("a parameter has no value");
             }
+            options.put(parts[0], UriLogin.decode(parts[1]));
         }
         return options;
     }
 
-    private static IllegalArgumentException invalid(String why) {
+    static IllegalArgumentException invalid(String why) {
         return new IllegalArgumentException(
                 "invalid PostgreSQL URI: " + why + "; use postgresql://HOST:5432,HOST:5432/DATABASE/CLUSTER");
     }

@@ -82,7 +82,7 @@ record DemoOptions(
         if (coordination.indexOf(':') < 0) {
             problems.add("--coordination must be zk, etcd, postgresql, local, or a URI such as zk://HOST:PORT/PATH:"
                     + " coordination=" + coordination);
-        } else if (coordination.indexOf('@') >= 0) {
+        } else if (coordination.indexOf('@') >= 0 || coordination.contains("password=")) {
             problems.add("--coordination must not contain a user name; use --credentials-file");
         }
         try {

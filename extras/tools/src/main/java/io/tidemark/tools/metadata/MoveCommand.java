@@ -3,6 +3,7 @@ package io.tidemark.tools.metadata;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataSnapshot;
 import io.tidemark.migration.MetadataStore;
@@ -75,6 +76,10 @@ final class MoveCommand extends Subcommand implements Runnable {
     }
 
     private void askBroker(MigrationOptions options) {
+        if (UriLogin.of(to.uri()).credentials().isPresent()) {
+            throw usageError(
+                    "the broker receives --to through a file, so it must have no password; use --to-credentials-file");
+        }
         new UnusedSecurity(err())
                 .warn(from.given(), "a local: store has no credentials or TLS; use the --to-* options");
         terminal().err().println("asking the broker that has " + from.uri() + " open; its log shows the progress");
