@@ -137,8 +137,13 @@ final class CallThread extends LinkThread {
 
     private static boolean fit(Call<?> first, Call<?> next) {
         return !first.isAlone
+                && opensSession(first) == opensSession(next)
                 && ((first instanceof Call.Write && next instanceof Call.Write)
                         || (first instanceof Call.Get && next instanceof Call.Get));
+    }
+
+    private static boolean opensSession(Call<?> call) {
+        return call instanceof Call.Write<?> write && write.operations.stream().anyMatch(Operation::isSignOfLife);
     }
 
     private void serve(List<Call<?>> batch) {

@@ -14,6 +14,11 @@ interface Connector {
     /** Reports that the server has stopped replying, although it may still accept connections. */
     default void suspect() {}
 
+    /** Returns whether a link has waited for seconds for the application's pool. */
+    default boolean waitsForPool() {
+        return false;
+    }
+
     /** Returns the servers, for messages. */
     String servers();
 }

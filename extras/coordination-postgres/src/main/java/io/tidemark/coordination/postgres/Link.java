@@ -106,6 +106,10 @@ final class Link {
                 opened.setNetworkTimeout(Runnable::run, 0);
             }
         } catch (SQLException | RuntimeException failed) {
+            if (failed instanceof ConnectionLostException) {
+                // The connection is read-only. A pool would lend it again at once.
+                abort(Runnable::run);
+            }
             release();
             throw failed instanceof CoordinationException known ? known : SqlErrors.ofLogin(name, failed);
         }

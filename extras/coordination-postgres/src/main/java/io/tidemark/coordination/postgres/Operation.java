@@ -39,6 +39,11 @@ record Operation(String kind, String path, byte[] value, long token, long sessio
         return new Operation("SILENT", "", NO_VALUE, token, session, millis);
     }
 
+    /** Returns whether this shows that a session's owner uses the database; see {@link LocalSessions}. */
+    boolean isSignOfLife() {
+        return kind.equals("OPEN") || kind.equals("RENEW");
+    }
+
     private static long roundedUp(Duration ttl) {
         return ttl.plusNanos(999_999).toMillis();
     }

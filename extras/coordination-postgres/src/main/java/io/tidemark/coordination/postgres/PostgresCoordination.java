@@ -19,6 +19,7 @@ import io.tidemark.coordination.spi.CallbackExecutor;
 import io.tidemark.coordination.spi.ClientLoop;
 import io.tidemark.coordination.spi.PendingCalls;
 import io.tidemark.coordination.spi.RemoteSession;
+import io.tidemark.coordination.spi.SharedDatabase;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.coordination.spi.WatchFeed;
 import java.time.Duration;
@@ -44,11 +45,18 @@ import org.slf4j.LoggerFactory;
  * Broker broker = Broker.start(config, coordination);
  * }</pre>
  */
-public final class PostgresCoordination implements Coordination {
+public final class PostgresCoordination implements Coordination, SharedDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(PostgresCoordination.class);
     private static final Set<Capability> CAPABILITIES =
             Set.of(Capability.STRICT_CAS, Capability.ATOMIC_LIST, Capability.ATOMIC_WATCH);
 
+    /** An ordinary role sees that there are standbys, but not their states. A slot shows one that is disconnected. */
+    private static final String ASYNCHRONOUS_STANDBY = """
+            SELECT bool_or(coalesce(r.sync_state = 'async', current_setting('synchronous_standby_names') = ''))
+            FROM pg_stat_replication r FULL JOIN pg_replication_slots s ON s.active_pid = r.pid
+            WHERE s.slot_type IS DISTINCT FROM 'logical'""";
+
+    private final Connector connector;
     private final CoordinationConfig config;
     private final String servers;
     private final ClientLoop loop;
@@ -68,8 +76,10 @@ public final class PostgresCoordination implements Coordination {
 
     private final AtomicBoolean closed = new AtomicBoolean();
     private final CountDownLatch sessionsGone = new CountDownLatch(1);
+    private volatile boolean hasAsynchronousStandby;
 
     PostgresCoordination(Connector connector, Location location, CoordinationConfig config) {
+        this.connector = connector;
         this.config = config;
         this.servers = connector.servers();
         // A lost task may have been the timer of a session.
@@ -89,7 +99,8 @@ public final class PostgresCoordination implements Coordination {
 
     /**
      * Opens a client on the application's data source. From its first call until it is closed, the client keeps two
-     * connections. It never joins the application's transactions. The tables are in the connections' search path.
+     * connections. It opens them outside a HikariCP pool, and borrows them from any other. It never joins the
+     * application's transactions. The tables are in the connections' search path.
      *
      * @param dataSource gives connections of the PostgreSQL JDBC driver to the primary server; not closed here
      * @param cluster the name of the cluster, which separates it from others in the same database
@@ -192,6 +203,31 @@ public final class PostgresCoordination implements Coordination {
         if (!other.server().isEmpty() && !other.server().equals(link.server())) {
             other.abort();
         }
+        if (link == callThread.link) {
+            ifPermitted(link, Tables.migration(store.location().schema()), row -> {});
+            ifPermitted(link, ASYNCHRONOUS_STANDBY, row -> hasAsynchronousStandby = row.getBoolean(1));
+        }
+    }
+
+    private static void ifPermitted(Link link, String sql, Link.RowReader reader) {
+        try {
+            link.query(sql, List.of(), reader);
+        } catch (CoordinationException failure) {
+            if (!link.isOpen()) {
+                throw failure;
+            }
+            LOG.debug("Skipping an optional statement: {}", failure.getMessage());
+        }
+    }
+
+    @Override
+    public boolean waitsForPool() {
+        return connector.waitsForPool();
+    }
+
+    @Override
+    public boolean hasAsynchronousStandby() {
+        return hasAsynchronousStandby;
     }
 
     void awaitFirstLook() {

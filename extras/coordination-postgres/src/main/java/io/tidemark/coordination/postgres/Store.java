@@ -11,8 +11,10 @@ import java.security.SecureRandom;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -20,21 +22,32 @@ import java.util.function.Consumer;
  * seen, so that the server rejects it if it has lost that revision. Thread-safe.
  */
 final class Store {
-    private static final String HEAD = " FROM tidemark_head(?, ?, ?) h LEFT JOIN ";
+    /**
+     * The parameter for the cluster's name. It makes the tables count as missing while a dump is being restored, which
+     * adds the primary keys after the rows.
+     */
+    private static final String CLUSTER = "CASE WHEN ARRAY[' tidemark_keys_pkey', ' tidemark_sessions_pkey',"
+            + " ' tidemark_history_pkey']::regclass[] IS NOT NULL THEN ? END";
+
+    private static final String HEAD = " FROM tidemark_head(" + CLUSTER + ", ?, ?) h LEFT JOIN ";
     private static final String ROWS = "SELECT h.*, k.key, k.value, k.created, k.modified, k.token, k.session" + HEAD;
     private static final String KEYS = ROWS + "(SELECT * FROM tidemark_keys WHERE cluster = ? AND %s) k ON true";
     private static final String CHANGES = ROWS + "tidemark_changes(?, ?, ?::text[]) k ON true";
 
     private static final String SESSIONS = "SELECT h.*, extract(epoch FROM pg_postmaster_start_time())::text, s.id,"
-            + " s.token, s.remaining_ms, abs(extract(epoch FROM now() - s.renewed)) * 1000 > s.remaining_ms" + HEAD
+            + " s.token, s.remaining_ms, abs(extract(epoch FROM now() - s.renewed)) * 1000 > s.remaining_ms,"
+            + " extract(epoch FROM s.renewed)::text, " + LocalSessions.ORIGIN + HEAD
             + "(SELECT * FROM tidemark_sessions WHERE cluster = ?) s ON true";
 
-    private static final String WRITE = "CALL tidemark_write(?, ?, ?, ?, ?, ?::int[], ?::text[], ?::text[], ?::bytea[],"
-            + " ?::bigint[], ?::bigint[], ?::bigint[], NULL)";
+    private static final String WRITE = "CALL tidemark_write(?, " + CLUSTER + ", ?, ?, %s, ?::int[], ?::text[],"
+            + " ?::text[], ?::bytea[], ?::bigint[], ?::bigint[], ?::bigint[], NULL)";
+    private static final String WRITE_KEYS = WRITE.formatted("?");
+    private static final String WRITE_SESSIONS = WRITE.formatted("? + (" + LocalSessions.ORIGIN + " << 32)");
 
     private final Location location;
     private final Consumer<CoordinationException> onLostCommits;
     private final SecureRandom random = new SecureRandom();
+    private final LocalSessions local = new LocalSessions();
 
     /** Changed under the lock of this object. */
     private volatile Position seen = new Position(0, 0, 0);
@@ -119,14 +132,27 @@ final class Store {
 
     private Rows read(Link link, String sql, List<?> parameters) {
         Rows rows = new Rows();
+        Set<Long> unknownOwners = new HashSet<>();
         rows.epoch = select(link, sql, parameters, row -> {
             rows.revision = row.getLong(1);
             rows.pruned = row.getLong(3);
             String path = row.getString(4);
             if (path != null && path.length() > location.prefix().length()) {
                 rows.changes.add(change(Key.of(path.substring(location.prefix().length())), row));
+                long owner = row.getLong(9);
+                if (owner != 0 && !local.contains(owner)) {
+                    unknownOwners.add(owner);
+                }
             }
         });
+        if (!unknownOwners.isEmpty()) {
+            sessions(link);
+        }
+        if (!unknownOwners.stream().allMatch(local::contains)) {
+            throw new ConnectionLostException("the database was copied, restored or restarted, and has sessions that"
+                    + " nobody has renewed since: cluster=" + location.cluster()
+                    + "; they end when clients that may write have been connected for session.ttl.ms, so try again");
+        }
         return rows;
     }
 
@@ -143,14 +169,19 @@ final class Store {
 
     Sessions sessions(Link link) {
         Sessions found = new Sessions();
+        List<LocalSessions.Row> origins = new ArrayList<>();
         select(link, SESSIONS, List.of(location.cluster()), row -> {
             found.revision = row.getLong(1);
             found.server = row.getString(4);
             if (row.getLong(5) != 0) {
                 found.rows.add(
                         new SilentSessions.Row(row.getLong(5), row.getLong(6), row.getLong(7), row.getBoolean(8)));
+                long origin = row.getLong(10);
+                origins.add(new LocalSessions.Row(
+                        row.getLong(5), origin, row.getString(9), row.getLong(6) >> 32 == origin));
             }
         });
+        local.observe(origins);
         return found;
     }
 
@@ -170,7 +201,8 @@ final class Store {
             all.addAll(transactions.get(i));
             ends[i] = all.size();
         }
-        long token = random.nextLong(Long.MAX_VALUE / 2);
+        boolean hasOrigin = all.stream().allMatch(Operation::isSignOfLife);
+        long token = random.nextLong(hasOrigin ? Integer.MAX_VALUE : Long.MAX_VALUE / 2);
         Position from = seen;
         List<Object> parameters = List.of(
                 location.schema(),
@@ -186,7 +218,7 @@ final class Store {
                 all.stream().mapToLong(Operation::session).toArray(),
                 all.stream().mapToLong(Operation::millis).toArray());
         List<Outcome> outcomes = new ArrayList<>();
-        run(link, from, WRITE, parameters, row -> {
+        run(link, from, hasOrigin ? WRITE_SESSIONS : WRITE_KEYS, parameters, row -> {
             for (String result : (String[]) row.getArray(3).getArray()) {
                 String[] parts = result.split(" ", 2);
                 outcomes.add(new Outcome(parts[0], Long.parseLong(parts[1]), token + outcomes.size() + 1));
@@ -217,8 +249,8 @@ final class Store {
             if (hadTables) {
                 // Creating them would disturb a restore that is in progress.
                 throw new CoordinationException(
-                        "the tidemark tables have disappeared from PostgreSQL; restore them, or stop all brokers and"
-                                + " run `tidemark metadata rebuild`",
+                        "the tidemark tables have disappeared from PostgreSQL; finish restoring them, or stop all"
+                                + " brokers and run `tidemark metadata rebuild`",
                         failure);
             }
             throw Tables.create(link, location.schema(), failure);

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 
-/** Creates the tables and routines of {@code schema.sql}. */
+/** Creates and migrates the tables and routines of {@code schema.sql}. */
 final class Tables {
     /** One statement that commits by itself. Of two clients that run it together, the second finds a duplicate. */
     private static final String CREATE = """
@@ -45,6 +45,13 @@ final class Tables {
             }
         }
         return new Created(message(missing));
+    }
+
+    /** Returns a statement that runs the script's last block, which changes nothing in an up-to-date schema. */
+    static String migration(String schema) {
+        String script = script();
+        String path = schema.isEmpty() ? "" : "SET LOCAL search_path = \"" + schema + "\";";
+        return CREATE.formatted(path, script.substring(script.lastIndexOf("DO $$")));
     }
 
     private static String message(CoordinationException failure) {

@@ -177,3 +177,21 @@ BEGIN
     END IF;
     COMMIT;
 END $$;
+
+-- Makes the functions name the schema of their tables. A search path such as "$user" means another schema to each role.
+-- Clients repeat this block when they connect, which migrates the functions of release 0.5 and those of a renamed schema.
+DO $$
+DECLARE
+    stale record;
+BEGIN
+    FOR stale IN SELECT p.oid::regprocedure AS signature, p.pronamespace::regnamespace AS home
+            FROM pg_proc p JOIN pg_class c ON c.relnamespace = p.pronamespace
+            WHERE c.oid = to_regclass('tidemark_keys') AND p.proname IN ('tidemark_head', 'tidemark_changes')
+                AND pg_has_role(p.proowner, 'USAGE')
+                AND 'search_path=' || p.pronamespace::regnamespace <> ALL (p.proconfig) LOOP
+        EXECUTE format('ALTER FUNCTION %s SET search_path = %s', stale.signature, stale.home);
+    END LOOP;
+EXCEPTION WHEN OTHERS THEN
+    -- For example, another client does the same, or an event trigger forbids it. The owner's requests work regardless.
+    RAISE WARNING 'cannot set the search path of the tidemark functions: %', SQLERRM;
+END $$;

@@ -10,6 +10,8 @@ import static io.tidemark.coordination.postgres.Clients.creation;
 import static io.tidemark.coordination.postgres.Clients.owning;
 import static io.tidemark.coordination.postgres.Clients.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.ConnectionLostException;
@@ -26,6 +28,7 @@ import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
 import io.tidemark.coordination.WatchView;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
+import io.tidemark.coordination.spi.SharedDatabase;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -103,6 +106,7 @@ class PostgresFailoverTest {
         Coordination client = clients.open(uri(standby, primary));
         Session session = owning(client, "/owned", LONG_TTL);
         WatchView view = watch(client);
+        assertFalse(((SharedDatabase) client).hasAsynchronousStandby());
 
         primary.close();
         Coordination early = clients.open(uri(standby, primary), hasty());
@@ -121,6 +125,20 @@ class PostgresFailoverTest {
         primary.close();
         writeOnceReachable(late, "/late");
         awaitKeys(view, "/owned", "/after", "/still", "/late");
+    }
+
+    @Test
+    void shouldReportAnAsynchronousStandbyAndHideTheOriginalsSessionsThere() {
+        TestServer primary = TestServer.create(directory);
+        TestServer copy = start(primary.standby());
+        start(primary).await(SYNC_STATE, "async");
+        Coordination production = clients.open(uri(primary));
+        owning(production, "/broker", TTL);
+        assertTrue(((SharedDatabase) production).hasAsynchronousStandby());
+        copy.await("SELECT pg_last_wal_replay_lsn() >= '" + primary.sql("SELECT pg_current_wal_lsn()") + "'", "t");
+        copy.sql("SELECT pg_promote()");
+
+        assertTrue(read(clients.open(uri(copy)), "/broker").isEmpty());
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.tidemark.coordination.ContractCase.committed;
 import static io.tidemark.coordination.postgres.Clients.assertSays;
 import static io.tidemark.coordination.postgres.Clients.creation;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.ConnectionLostException;
@@ -123,6 +124,39 @@ class PostgresSecurityTest extends RejectionContract {
                 assertSays("TLS handshake", Await.failure(AccessDeniedException.class, client.commit(creation("/no"))));
             }
             committed(anyName.commit(creation("/yes")));
+        }
+    }
+
+    @Test
+    void shouldLogInAndVerifyAsAProvidersUriSays() {
+        String uri = "postgres://tidemark:c0rrect%20&h%25rse%20%C3%BC@127.0.0.1:" + server.port() + "/tidemark?";
+        String verified = uri + "sslmode=verify-full&sslrootcert=" + authority.certificatePem();
+        try (Clients clients = new Clients()) {
+            committed(clients.open(uri + "sslmode=require&channel_binding=require")
+                    .commit(creation("/bound")));
+            committed(clients.open(verified).commit(creation("/verified")));
+            for (String rejected : List.of(
+                    uri + "sslmode=disable",
+                    uri + "sslmode=verify-full",
+                    uri + "sslmode=require&sslrootcert=" + valid.certificatePem(),
+                    verified.replace("c0rrect", WRONG))) {
+                try (Coordination client = clients.open(rejected)) {
+                    leaks.check(Await.failure(AccessDeniedException.class, client.commit(creation("/no"))));
+                }
+            }
+        }
+    }
+
+    @Test
+    void shouldUseTheCurrentCredentialsOfAPool() {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl("jdbc:postgresql://127.0.0.1:" + server.port() + "/tidemark");
+            pool.setCredentialsProvider(() -> com.zaxxer.hikari.util.Credentials.of("tidemark", PASSWORD));
+            pool.setMaximumPoolSize(1);
+            try (Coordination client =
+                    PostgresCoordination.open(pool, "c", Clients.patient().build())) {
+                committed(client.commit(creation("/provided")));
+            }
         }
     }
 

@@ -21,10 +21,12 @@ import ch.qos.logback.core.read.ListAppender;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
+import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.TcpProxy;
 import io.tidemark.coordination.TxnResult;
@@ -44,6 +46,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -52,6 +55,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** How the back end shares a database: with other clusters, with the application, and with clients that stop. */
@@ -231,8 +236,134 @@ class PostgresTablesTest {
     }
 
     @Test
+    void shouldNotUseTablesUntilTheirRestoreHasEnded() {
+        Coordination client = clients.open(server.uri("c") + "&schema=restoring");
+        createKey(client, "/a", "");
+        server.sql("ALTER TABLE restoring.tidemark_history DROP CONSTRAINT tidemark_history_pkey");
+        assertSays("finish restoring", Await.failure(CoordinationException.class, client.commit(creation("/b"))));
+        Await.failure(CoordinationException.class, client.get(Key.of("/a"), ReadMode.LOCAL));
+
+        server.sql("ALTER TABLE restoring.tidemark_history ADD PRIMARY KEY (cluster, revision)");
+        committed(client.commit(creation("/b")));
+    }
+
+    @Test
+    void shouldShowTheKeysOfACopiedSessionOnlyAfterARenewal() {
+        Session session =
+                owning(clients.open(server.uri("c") + "&schema=production"), "/broker", Duration.ofMinutes(1));
+        String staging = server.uri("c") + "&schema=staging";
+        WatchView running = watch(clients.open(staging));
+        server.sql(Stream.of("keys", "sessions", "history")
+                .map("INSERT INTO staging.tidemark_%1$s TABLE production.tidemark_%1$s;"::formatted)
+                .collect(Collectors.joining()));
+
+        Coordination hasty =
+                clients.open(staging, CoordinationConfig.builder().operationTimeout(Duration.ofSeconds(1)));
+        Await.until(
+                () -> "the explanation",
+                () -> Await.failure(ConnectionLostException.class, hasty.list(Key.ROOT, ReadMode.LOCAL))
+                        .getMessage()
+                        .contains("was copied"));
+        assertFalse(running.has(Key.of("/broker")));
+
+        // As release 0.5 renews, without the origin.
+        server.sql("CALL staging.tidemark_write('staging', 'c', 0, 0, 7, '{1}', '{RENEW}', '{\"\"}', '{\"\"}', '{0}',"
+                + " '{" + session.id() + "}', '{60000}', NULL)");
+        Await.until(
+                () -> "the key",
+                () -> Await.value(hasty.get(Key.of("/broker"), ReadMode.LOCAL)
+                        .handle((entry, failed) -> failed == null && entry.isPresent())));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fresh", "released"})
+    void shouldLetOtherRolesUseTheSchemaOfARole(String owner) throws IOException {
+        server.sql("CREATE ROLE %1$s LOGIN; CREATE ROLE %1$s_reader LOGIN; CREATE SCHEMA AUTHORIZATION %1$s"
+                .formatted(owner));
+        // Another test's tables in public must not be found instead.
+        server.sql("ALTER ROLE " + owner + " SET search_path = \"$user\"");
+        if (owner.equals("released")) {
+            String script =
+                    Files.readString(Path.of("src/main/resources/io/tidemark/coordination/postgres/schema.sql"));
+            // Release 0.5 had all but the last block.
+            server.sql("SET ROLE released; " + script.substring(0, script.lastIndexOf("DO $$")));
+        }
+        String uri = server.uri("own").replace("user=tidemark", "user=" + owner);
+        Coordination broker = clients.open(uri);
+        createKey(broker, "/a", "");
+        server.sql("GRANT USAGE ON SCHEMA %1$s TO PUBLIC; GRANT SELECT ON ALL TABLES IN SCHEMA %1$s TO PUBLIC"
+                .formatted(owner));
+
+        WatchView view = watch(clients.open(uri + "_reader&schema=" + owner));
+        createKey(broker, "/b", "");
+        awaitKeys(view, "/a", "/b");
+    }
+
+    /** The back end cannot know what such a class does to its connections, so it borrows them. */
+    public static final class CustomPool extends HikariDataSource {
+        @Override
+        public Connection getConnection() throws SQLException {
+            Connection connection = super.getConnection();
+            connection.clearWarnings();
+            return connection;
+        }
+    }
+
+    private static HikariDataSource configured(HikariDataSource pool, String user, int size) {
+        pool.setJdbcUrl("jdbc:postgresql://127.0.0.1:" + server.port() + "/tidemark");
+        pool.setUsername(user);
+        pool.setMaximumPoolSize(size);
+        return pool;
+    }
+
+    @Test
+    void shouldConnectOutsideAnExhaustedPoolWithItsSettings() throws SQLException {
+        server.sql("CREATE SCHEMA outside AUTHORIZATION tidemark");
+        try (HikariDataSource pool = configured(new HikariDataSource(), "postgres", 1)) {
+            pool.setSchema("outside");
+            pool.setConnectionInitSql("SET ROLE tidemark");
+            try (Connection application = pool.getConnection();
+                    Coordination client = PostgresCoordination.open(
+                            pool, "c", Clients.patient().build())) {
+                owning(client, "/a", TTL);
+                assertFalse(application.isClosed());
+            }
+        }
+        assertEquals("tidemark", server.sql("SELECT tableowner FROM pg_tables WHERE schemaname = 'outside'"));
+    }
+
+    @Test
+    void shouldBorrowIfTheRoleMayOpenNoMoreConnections() throws SQLException {
+        server.sql("CREATE ROLE limited LOGIN CONNECTION LIMIT 3; CREATE SCHEMA AUTHORIZATION limited");
+        try (HikariDataSource pool = configured(new HikariDataSource(), "limited", 3);
+                Coordination client =
+                        PostgresCoordination.open(pool, "c", Clients.patient().build())) {
+            pool.setSchema("limited");
+            pool.getConnection().close();
+            Await.until(() -> "a full pool", () -> pool.getHikariPoolMXBean().getTotalConnections() == 3);
+            owning(client, "/a", TTL);
+        }
+    }
+
+    @Test
+    void shouldDiscardTheReadOnlyConnectionsOfAPool() throws SQLException {
+        try (HikariDataSource pool = configured(new CustomPool(), "tidemark", 3);
+                Coordination client = PostgresCoordination.open(
+                        pool, "switched", Clients.patient().build())) {
+            try (Connection first = pool.getConnection();
+                    Connection second = pool.getConnection();
+                    Connection third = pool.getConnection()) {
+                for (Connection connection : List.of(first, second, third)) {
+                    connection.createStatement().execute("SET default_transaction_read_only = on");
+                }
+            }
+            committed(client.commit(creation("/a")));
+        }
+    }
+
+    @Test
     void shouldUseTwoConnectionsOfAPoolAndReturnThemUnchanged() throws SQLException {
-        try (HikariDataSource pool = new HikariDataSource()) {
+        try (HikariDataSource pool = new CustomPool()) {
             pool.setJdbcUrl("jdbc:postgresql://127.0.0.1:" + server.port() + "/tidemark?user=tidemark");
             pool.setAutoCommit(false);
             pool.setTransactionIsolation("TRANSACTION_REPEATABLE_READ");
