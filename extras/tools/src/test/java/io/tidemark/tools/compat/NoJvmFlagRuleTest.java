@@ -34,10 +34,12 @@ class NoJvmFlagRuleTest {
         }
         restricted.addAll(List.of(RawMemory.class.getName(), SafeBuffer.class.getName()));
 
+        List<String> names =
+                Stream.concat(restricted.stream(), Stream.of("addressOffset")).toList();
         Set<String> uses = new TreeSet<>();
         for (JavaClass type : new ClassFileImporter()
-                .withImportOption(location -> Stream.of("/test-classes/", "-tests.jar", "/shaded/", "/log/memory/")
-                        .noneMatch(location::contains))
+                .withImportOption(
+                        ClassFiles.mentioning(names, "/test-classes/", "-tests.jar", "/shaded/", "/log/memory/"))
                 .importPackages("io.tidemark")) {
             type.getDirectDependenciesFromSelf().stream()
                     .map(dependency -> dependency.getTargetClass().getBaseComponentType())

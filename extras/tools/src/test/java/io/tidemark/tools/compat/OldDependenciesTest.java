@@ -91,9 +91,12 @@ class OldDependenciesTest {
             urls.add(entry.toUri().toURL());
         }
         JavaClasses library = new ClassFileImporter()
-                .withImportOption(
-                        location -> Stream.of("/test-classes/", "-tests.jar", "/io/tidemark/tools/", "/shaded/")
-                                .noneMatch(location::contains))
+                .withImportOption(ClassFiles.mentioning(
+                        List.of("org.agrona", "org.apache.zookeeper", "org.apache.jute"),
+                        "/test-classes/",
+                        "-tests.jar",
+                        "/io/tidemark/tools/",
+                        "/shaded/"))
                 .importPackages("io.tidemark");
         Set<String> missing = new TreeSet<>();
         try (URLClassLoader old = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
