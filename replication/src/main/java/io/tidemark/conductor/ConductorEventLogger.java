@@ -297,7 +297,8 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void evicted(Replica controller, Set<Replica> witnesses) {
-        LOG.info("Broker {} evicted controller {}: it is unreachable; witnesses={}", brokerId, controller, witnesses);
+        String reason = controller.broker() == brokerId ? "its session has ended" : "it is unreachable";
+        LOG.info("Broker {} evicted controller {}: {}; witnesses={}", brokerId, controller, reason, witnesses);
     }
 
     void silenceLimit(long limitNs) {

@@ -16,12 +16,14 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.partition.Replica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -140,6 +142,27 @@ final class CoordinationOutageTest {
     }
 
     @Test
+    void shouldNotWaitForTheControllersOldSessionWhenTheStoreReturns() {
+        Replica old = cluster.controller();
+        cluster.running().forEach(broker -> cluster.store().faults().disconnect(cluster.clientOf(broker.brokerId())));
+        awaitWhileSessionsLast(() ->
+                cluster.running().stream().noneMatch(broker -> broker.state().isRunning()));
+        cluster.running().forEach(broker -> cluster.store().faults().heal(cluster.clientOf(broker.brokerId())));
+
+        awaitWhileSessionsLast(() -> !cluster.controller().equals(old));
+        client.producer().send("t", null, VALUE).join();
+    }
+
+    /** A store that restarts gives every session a new timeout. */
+    private void awaitWhileSessionsLast(BooleanSupplier condition) {
+        Cluster.await("the next step", () -> {
+            cluster.store().faults().extendSessions();
+            return condition.getAsBoolean();
+        });
+    }
+
+    @Test
+    @Tag("long")
     void shouldSendReadersAwayFromABrokerThatAloneHasLostTheStore() {
         Consumer consumer = client.consumer();
         consumer.assign("t");

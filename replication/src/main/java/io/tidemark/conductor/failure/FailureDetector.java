@@ -55,6 +55,9 @@ public final class FailureDetector implements PeerProbe.Evidence {
     private final Map<Replica, Set<Replica>> reported = new HashMap<>();
 
     private final List<WitnessRequest> witnessRequests = new ArrayList<>();
+    /** The last incarnation in which this broker was the controller, until its key has been looked for. */
+    private long controllerIncarnation = Long.MAX_VALUE;
+
     private long reportedTerm = ControllerDriver.NO_TERM;
     private long nowNs;
     private boolean isClosed;
@@ -122,6 +125,9 @@ public final class FailureDetector implements PeerProbe.Evidence {
         nowNs = now;
         if (controller.term() == ControllerDriver.NO_TERM) {
             eviction.prepare(view.controllerBroker(), view.controllerEpoch());
+            evictOwnPredecessor();
+        } else {
+            controllerIncarnation = handshakes.incarnation();
         }
         int count = neighbours.tick(now) + probe.tick(now) + confirmations.tick(now) + replyToWitnessRequests();
         forgetOld();
@@ -139,6 +145,14 @@ public final class FailureDetector implements PeerProbe.Evidence {
             }
         }
         return count;
+    }
+
+    /** A store that has restarted keeps the key for another session timeout, which would delay elections. */
+    private void evictOwnPredecessor() {
+        if (controllerIncarnation < handshakes.incarnation()
+                && eviction.evict(new Replica(brokerId, controllerIncarnation), Set.of(), nowNs) > 0) {
+            controllerIncarnation = Long.MAX_VALUE;
+        }
     }
 
     public boolean isBusy() {
