@@ -32,6 +32,25 @@ final class OutageScenarios {
         scenario.await("an acknowledgement", () -> sent.outcome == Outcome.OK);
     }
 
+    // R10b: its clients would otherwise wait for commits and records that never come.
+    void shouldStopALeaderThatAloneHasLostTheStore(Scenario scenario) {
+        SimBroker old = scenario.leader();
+        scenario.cutFromCoordination(old);
+        scenario.awaitUnregistered(old);
+        scenario.runFor(SECOND_NS);
+        Scenario.demand("K-06", !isContinuing(scenario, old), "a replaced leader stops");
+        scenario.commit(3);
+    }
+
+    void shouldStopALeaderThatHasLostTheStoreAndTheOtherBrokers(Scenario scenario) {
+        scenario.isolate(scenario.leader());
+        shouldStopALeaderThatAloneHasLostTheStore(scenario);
+    }
+
+    static boolean isContinuing(Scenario scenario, SimBroker broker) {
+        return scenario.process(broker).broker.conductor().lease().isLapsed();
+    }
+
     // K-01, F35: the leader's session expires while its conductor is stalled. Then the wall clock jumps back a day.
     @Setup(continuesAcksAll = false)
     void shouldExpireTheLeaseWhenTheWallClockJumpsBack(Scenario scenario) {

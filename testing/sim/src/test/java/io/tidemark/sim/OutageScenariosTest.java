@@ -4,6 +4,7 @@ import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.OutageScenarios.cutAll;
 import static io.tidemark.sim.OutageScenarios.healAll;
+import static io.tidemark.sim.OutageScenarios.isContinuing;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -62,30 +63,6 @@ final class OutageScenariosTest {
         scenario.commit(5);
         scenario.healCoordination(old);
         scenario.awaitInSync(old, true);
-    }
-
-    // R10b: its clients would otherwise wait for commits and records that never come.
-    @Test
-    void shouldStopALeaderThatAloneHasLostTheStore(Scenario scenario) {
-        assertStopsWhenReplaced(scenario, scenario.leader());
-    }
-
-    @Test
-    void shouldStopALeaderThatHasLostTheStoreAndTheOtherBrokers(Scenario scenario) {
-        scenario.isolate(scenario.leader());
-        assertStopsWhenReplaced(scenario, scenario.leader());
-    }
-
-    private static void assertStopsWhenReplaced(Scenario scenario, SimBroker old) {
-        scenario.cutFromCoordination(old);
-        scenario.awaitUnregistered(old);
-        scenario.runFor(SECOND_NS);
-        assertFalse(isContinuing(scenario, old));
-        scenario.commit(3);
-    }
-
-    private static boolean isContinuing(Scenario scenario, SimBroker broker) {
-        return scenario.process(broker).broker.conductor().lease().isLapsed();
     }
 
     @Test
