@@ -142,6 +142,15 @@ final class BrokerMonitor implements ConductorObserver {
         }
     }
 
+    /** Listeners are not called, because the status stays the same. */
+    @Override
+    public synchronized void waiting(String reason) {
+        registration = new BrokerState(Status.FENCED, reason, Optional.empty());
+        if (state.status() == Status.FENCED) {
+            state = registration;
+        }
+    }
+
     @Override
     public FirstFailure firstFailure() {
         return first;

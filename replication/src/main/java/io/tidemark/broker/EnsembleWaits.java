@@ -105,7 +105,7 @@ record EnsembleWaits(BrokerConfig config, CoordinationServer member) {
                     .get();
             return id.isEmpty()
                     || StoreMarker.of(id)
-                            .filter(marker -> marker.kind() == StoreMarker.Kind.IMPORTING)
+                            .filter(marker -> marker.kind() == StoreMarker.Kind.IMPORTING && !marker.isRepair())
                             .isPresent();
         } catch (ExecutionException failed) {
             // The registration reports what is not an outage, such as wrong credentials.

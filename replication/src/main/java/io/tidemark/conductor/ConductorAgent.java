@@ -49,6 +49,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     /** Created by {@link #onStart}, because its transport must be opened on the agent's thread. */
     private @Nullable ControlPlane plane;
 
+    private boolean hasJoined;
     private boolean isFailed;
     private boolean isFailureLogged;
     private boolean hasStoppedServing;
@@ -88,7 +89,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         watchdog.check(nowNs);
     }
 
-    /** Completes when the broker is registered and has its roles; fails if it cannot join the cluster. */
+    /** Completes when the broker has its roles, or waits for a repair; fails if it cannot join the cluster. */
     public CompletionStage<Void> started() {
         return started;
     }
@@ -152,13 +153,16 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             fail("the conductor's command queue was full: capacity=" + ConductorQueue.CAPACITY, null);
         }
         count += current.tick();
-        if (!started.isDone() && current.isReady()) {
+        if (!hasJoined && current.isReady()) {
+            hasJoined = true;
             state.view().publish();
             // A broker without replicas is ready when its start returns.
             checkCatchUp(current);
             started.complete(null);
-        } else if (started.isDone() && current.isServing()) {
+        } else if (hasJoined && current.isServing()) {
             checkCatchUp(current);
+        } else if (current.repair().isLate()) {
+            started.complete(null);
         }
         return count;
     }

@@ -21,6 +21,13 @@ public interface ConductorObserver {
     void fenced(long incarnation, String reason);
 
     /**
+     * The broker has no registration, and waits for a repair of its coordination store.
+     *
+     * @param reason what it waits for, and what the operator can do
+     */
+    void waiting(String reason);
+
+    /**
      * The broker has failed permanently. May be reported more than once.
      *
      * @param reason what failed

@@ -39,7 +39,7 @@ import java.util.function.Consumer;
  * <p>A part is created after those that it calls. The few calls in the other direction pass through {@link
  * #loseRegistration}, {@link #connectionLost} and {@link #attemptFailed}.
  */
-final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
+final class ControlPlane implements ControlledShutdown.Host, RollbackDetector.Events, AutoCloseable {
     private static final int COMMANDS_PER_CYCLE = 256;
     private static final long SAMPLE_INTERVAL_NS = 1_000_000_000L;
     private static final long PARK_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -56,6 +56,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     private final MetadataApplier metadata;
     private final FailedReplicas failedReplicas;
     private final RollbackDetector rollbacks;
+    private final StoreRepair repair;
     private final IsrProposals proposals;
     private final HandoverRequests handovers;
     private final ControllerDriver controller;
@@ -99,7 +100,8 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         PartitionStore partitions = new PartitionStore(calls, coordination);
         failedReplicas = new FailedReplicas(view, roles, partitions, disk);
         failedReplicas.onWritten(metadata::partitionSeen);
-        rollbacks = new RollbackDetector(brokerId, coordination, calls, disk, onRejected, this::attemptFailed);
+        rollbacks = new RollbackDetector(brokerId, coordination, calls, disk, metadata::trustedStates, this);
+        repair = new StoreRepair(state, roles, onRejected);
         roles.onNameTaken(metadata::readAgain);
         roles.onChange(rollbacks::changed);
         proposals =
@@ -177,7 +179,8 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         // Also after a failure, which must end a handover in progress.
         int count = shutdown.tick(nowNs);
         if (isServing) {
-            count += laneWatchdog.tick(session, nowNs);
+            repair.tick(nowNs);
+            count += repair.isActive() ? 0 : laneWatchdog.tick(session, nowNs);
             count += moves.tick(nowNs);
             count += proposals.tick(nowNs);
             handovers.tick(nowNs);
@@ -209,7 +212,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
                 || controller.isBusy()
                 || detector.isBusy()
                 || shutdown.isInFlight()
-                || session.state() == BrokerSession.State.WAITING;
+                || (session.state() == BrokerSession.State.WAITING && !repair.isActive());
         transport.park(isBusy ? PARK_BUSY_NS : Math.min(PARK_NS, silence.parkMaxNs()));
     }
 
@@ -265,6 +268,18 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     /** Ends the incarnation. The broker then registers again. */
     void loseRegistration(String reason) {
         session.lose(reason);
+    }
+
+    StoreRepair repair() {
+        return repair;
+    }
+
+    @Override
+    public void repairNeeded(String clusterId, Optional<String> evidence) {
+        session.lose("the coordination store needs a repair");
+        metadata.close();
+        rollbacks.repairBegun();
+        repair.begin(clusterId, evidence);
     }
 
     @Override

@@ -5,6 +5,8 @@ import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.ring.LaneProxy;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
 
 /** Starts and stops, in a safe order, everything that is valid for only one incarnation of the broker. */
 record Incarnations(
@@ -15,6 +17,14 @@ record Incarnations(
         MetadataApplier metadata,
         IsrProposals proposals,
         ControllerDriver controller) {
+    /** Applies the results of a rebuild, if there was one, before the broker registers. */
+    CompletionStage<?> prepare(Set<String> divergedLogs) {
+        CompletionStage<?> reloaded = metadata.reloadIfSuspended();
+        return divergedLogs.isEmpty()
+                ? reloaded
+                : state.context().maintenance().quarantineDiverged(divergedLogs).runAfterBoth(reloaded, () -> {});
+    }
+
     void begin(Registration registration, long nowNs) {
         Replica self = registration.self();
         state.log().registered(registration);

@@ -16,6 +16,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.StoreLife;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.ProducerMemory;
 import io.tidemark.partition.ProducerTable;
@@ -286,14 +287,18 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public CompletionStage<Void> close(TopicPartition topicPartition) {
         return run(() -> {
-            gauges.remove(topicPartition);
-            try {
-                store.closeLog(topicPartition);
-            } catch (StorageException expected) {
-                // The log has already failed. Recovery detects any missing data, which is then fetched again.
-            }
+            closeLog(topicPartition);
             return null;
         });
+    }
+
+    private void closeLog(TopicPartition topicPartition) {
+        gauges.remove(topicPartition);
+        try {
+            store.closeLog(topicPartition);
+        } catch (StorageException expected) {
+            // The log has already failed. Recovery detects any missing data, which is then fetched again.
+        }
     }
 
     @Override
@@ -396,6 +401,39 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public CompletionStage<Integer> deleteStrays(Set<UUID> topicIds) {
         return run(() -> store.deleteStrays(topicIds));
+    }
+
+    /** Closes all logs, which the lanes have released, and describes them. */
+    CompletionStage<Inventory> inventory(LiveInventory known) {
+        return run(() -> {
+            store.life().bind(known.clusterId(), brokerId);
+            clusterId = Optional.of(known.clusterId());
+            checkpoint();
+            replicaMetadata.writeAll();
+            List.copyOf(gauges.keySet()).forEach(this::closeLog);
+            Inventory found = known.complete(store, logConfig);
+            incarnation = found.incarnation();
+            return found;
+        });
+    }
+
+    /** Quarantines the named logs, which a rebuild has found to differ from the chosen ones. */
+    CompletionStage<?> quarantineDiverged(Set<String> names) {
+        return run(() -> {
+            for (TopicPartition log : store.existing()) {
+                if (names.contains(log.toString())
+                        && store.topicIdOf(log)
+                                .filter(id -> store.quarantine(log, id, false))
+                                .isPresent()) {
+                    LOG.warn(
+                            "Broker {} has renamed its diverged log {} with the suffix -stray, and copies the chosen"
+                                    + " log; read the records with 'tidemark log dump', and then delete the directory",
+                            brokerId,
+                            log);
+                }
+            }
+            return names;
+        });
     }
 
     @Override

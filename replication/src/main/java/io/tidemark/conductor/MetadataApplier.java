@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -59,6 +60,9 @@ final class MetadataApplier {
      * is read again: an earlier controller may have died before publishing the deletion.
      */
     void applyUpdate(List<StoredPartition> states, List<UUID> deleted, boolean isAll, long nowNs) {
+        if (roles.isSuspended()) {
+            return;
+        }
         lastUpdateNs = nowNs;
         deleted(deleted);
         if (receivedInEpoch != view.controllerEpoch()) {
@@ -116,6 +120,9 @@ final class MetadataApplier {
 
     /** Reads all metadata and reconciles the data directory with it. */
     void read() {
+        if (roles.isSuspended()) {
+            return;
+        }
         reader.read((states, deleted) -> {
             isRead = true;
             deleted(deleted);
@@ -134,6 +141,19 @@ final class MetadataApplier {
         });
     }
 
+    /** After a repair, replaces what the broker knows. It must do so before it can become the controller. */
+    CompletableFuture<?> reloadIfSuspended() {
+        if (!roles.isSuspended()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        CompletableFuture<Boolean> reloaded = new CompletableFuture<>();
+        reader.read((states, deleted) -> {
+            view.replace(states);
+            reloaded.complete(true);
+        });
+        return reloaded;
+    }
+
     void readAgain() {
         if (!reader.isReading()) {
             read();
@@ -149,6 +169,11 @@ final class MetadataApplier {
             count++;
         }
         return count;
+    }
+
+    /** Returns states that the store must still have, unless later ones have replaced them. */
+    List<StoredPartition> trustedStates() {
+        return roles.isSuspended() ? List.of() : view.states();
     }
 
     boolean isRead() {

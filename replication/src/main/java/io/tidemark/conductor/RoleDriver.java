@@ -115,6 +115,7 @@ final class RoleDriver {
     private Runnable onNameTaken = () -> {};
     private Runnable onChange = () -> {};
     private Replica self = Replica.NONE;
+    private boolean isSuspended;
     private int opening;
     private long copiedOffsets;
 
@@ -146,6 +147,7 @@ final class RoleDriver {
     /** Starts an incarnation. Only states applied from now on assign roles. */
     void registered(Replica current) {
         self = current;
+        isSuspended = false;
         for (Slot slot : slots.values()) {
             slot.isWanted = false;
             // The directory has forgotten this loss before the registration, and the lane may not have noticed it yet.
@@ -157,6 +159,29 @@ final class RoleDriver {
 
     void lost() {
         self = Replica.NONE;
+    }
+
+    /** Says that the store cannot be trusted until the next incarnation, so that no log counts as unassigned. */
+    void suspend() {
+        isSuspended = true;
+    }
+
+    boolean isSuspended() {
+        return isSuspended;
+    }
+
+    /** Returns whether a log is being opened or deleted. */
+    boolean isChangingLogs() {
+        return holders.values().stream().anyMatch(slot -> slot.isOpening || slot.isRemoved);
+    }
+
+    /** Forgets every replica but keeps its log. Completes when the lanes have released the logs. */
+    CompletableFuture<?> releaseAll() {
+        CompletableFuture<?>[] released =
+                slots.keySet().stream().map(this::releaseOnLane).toArray(CompletableFuture<?>[]::new);
+        List.of(slots, topics, holders, waiting).forEach(Map::clear);
+        broken.clear();
+        return CompletableFuture.allOf(released);
     }
 
     int brokerId() {
@@ -389,9 +414,7 @@ final class RoleDriver {
         slot.isOpening = true;
         slot.handle = null;
         slot.isHandedOver = false;
-        PartitionId id = slot.partition.id();
-        CompletableFuture<Void> released = new CompletableFuture<>();
-        lanes.send(id, lane -> lane.release(id, () -> released.complete(null)));
+        CompletableFuture<Void> released = releaseOnLane(slot.partition.id());
         // If that step fails, opening the log reports the problem.
         calls.then(released.thenCompose(done -> before.get()), done -> open(slot), failure -> open(slot));
     }
@@ -414,7 +437,8 @@ final class RoleDriver {
     /** Returns whether the replica is assigned to this broker or its log is being deleted. */
     boolean has(TopicPartition topicPartition, UUID topicId) {
         Slot holder = holders.get(topicPartition);
-        return slots.containsKey(new PartitionId(topicId, topicPartition.partition()))
+        return isSuspended
+                || slots.containsKey(new PartitionId(topicId, topicPartition.partition()))
                 || (holder != null && holder.partition.id().topicId().equals(topicId));
     }
 
@@ -473,10 +497,13 @@ final class RoleDriver {
     }
 
     private void release(Slot slot) {
+        calls.then(releaseOnLane(slot.partition.id()), done -> delete(slot), unused -> {});
+    }
+
+    private CompletableFuture<Void> releaseOnLane(PartitionId id) {
         CompletableFuture<Void> released = new CompletableFuture<>();
-        PartitionId id = slot.partition.id();
         lanes.send(id, lane -> lane.release(id, () -> released.complete(null)));
-        calls.then(released, done -> delete(slot), unused -> {});
+        return released;
     }
 
     private void delete(Slot slot) {

@@ -6,8 +6,12 @@ import io.tidemark.conductor.session.Registration;
 import io.tidemark.conductor.session.RegistrationProbe;
 import io.tidemark.conductor.session.RollbackDetector;
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.partition.StoreRollback;
 import io.tidemark.transport.Transport;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /** Begins and ends incarnations as the broker's registration changes. */
@@ -43,6 +47,33 @@ record SessionListener(
     @Override
     public CompletableFuture<Boolean> probe(BrokerRegistration other) {
         return RegistrationProbe.start(transport, handshakes, other);
+    }
+
+    @Override
+    public void repairNeeded(String clusterId, Optional<String> evidence) {
+        plane.repairNeeded(clusterId, evidence);
+    }
+
+    @Override
+    public void storeEmpty(String problem, String clusterId, boolean isStarting) {
+        String store = incarnations.state().context().stores().current().name();
+        String reason =
+                problem + "; if the store was lost, " + StoreRollback.advice(store, "--cluster-id " + clusterId);
+        if (isStarting) {
+            onRejected.accept(reason);
+        } else {
+            plane.repair().report(reason);
+        }
+    }
+
+    @Override
+    public CompletionStage<Optional<String>> findLostState() {
+        return rollbacks.findLostState();
+    }
+
+    @Override
+    public CompletionStage<?> prepare(Set<String> divergedLogs) {
+        return incarnations.prepare(divergedLogs);
     }
 
     @Override

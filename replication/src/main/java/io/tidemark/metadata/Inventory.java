@@ -2,20 +2,23 @@ package io.tidemark.metadata;
 
 import io.tidemark.image.LogEnd;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.Replica;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
- * The contents of a stopped broker's data directory, as recovery would leave them.
+ * The contents of a broker's data directory, as recovery would leave them.
  *
  * @param clusterId the cluster that the directory belongs to
  * @param brokerId the broker that it belongs to
  * @param incarnation the broker's last incarnation
- * @param condition what the directory may have lost since that incarnation began
+ * @param condition what the directory may have lost since the broker last served
  * @param controllerEpoch the highest controller epoch seen, or -1
  * @param logs its logs
  * @param unidentified names of log directories without a readable topic id
  * @param strays names of log directories that the broker set aside
+ * @param memory present if the broker is running; it has then begun {@code incarnation} only for this inventory
  */
 public record Inventory(
         String clusterId,
@@ -25,8 +28,28 @@ public record Inventory(
         long controllerEpoch,
         List<LogSummary> logs,
         List<String> unidentified,
-        List<String> strays) {
-    /** What a directory may have lost. */
+        List<String> strays,
+        Optional<Memory> memory) {
+    /**
+     * What only a running broker reports.
+     *
+     * @param brokers the highest incarnation that it has seen of each broker
+     * @param intactSince the oldest incarnation since which it has lost no write
+     * @param storedSince the same for fsynced writes
+     */
+    public record Memory(List<Replica> brokers, List<UUID> deletedTopics, long intactSince, long storedSince) {
+        public Condition since(long incarnation) {
+            if (storedSince > incarnation) {
+                return Condition.FLUSHED_LOST;
+            }
+            return intactSince > incarnation ? Condition.UNFLUSHED_LOST : Condition.INTACT;
+        }
+    }
+
+    /** The checksum of the batch that has an offset. */
+    public record Sample(long offset, int checksum) {}
+
+    /** What a directory may have lost, from the least to the most. */
     public enum Condition {
         /** Nothing. */
         INTACT,
@@ -45,7 +68,8 @@ public record Inventory(
      * @param endOffset the log end offset, or -1 if the log cannot be opened
      * @param highWatermark the checkpointed high watermark
      * @param problem why the log is unusable or incomplete; empty if it is neither
-     * @param saved the metadata saved beside it
+     * @param saved the metadata saved beside it, or the newer one that a running broker knows
+     * @param samples distinguish the records of two leaders that had the same epoch; empty up to release 0.5
      */
     public record LogSummary(
             String topic,
@@ -54,7 +78,19 @@ public record Inventory(
             long endOffset,
             long highWatermark,
             String problem,
-            Optional<ReplicaMetadata> saved) {
+            Optional<ReplicaMetadata> saved,
+            List<Sample> samples) {
+        public long startOffset() {
+            return epochs.isEmpty() ? endOffset : epochs.get(0).offset();
+        }
+
+        /** Returns the epoch of a retained offset. */
+        public EpochStart epochAt(long offset) {
+            return epochs.stream()
+                    .reduce((earlier, later) -> later.offset() <= offset ? later : earlier)
+                    .orElseThrow();
+        }
+
         /** Returns the epoch of the last batch, -1 without one, and the end offset. */
         public LogEnd end() {
             return new LogEnd(

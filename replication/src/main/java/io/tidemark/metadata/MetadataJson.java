@@ -350,7 +350,7 @@ public final class MetadataJson {
         json.writeEndArray();
     }
 
-    private static void writeReplicas(JsonGenerator json, String name, List<Replica> replicas) throws IOException {
+    static void writeReplicas(JsonGenerator json, String name, List<Replica> replicas) throws IOException {
         json.writeArrayFieldStart(name);
         for (Replica replica : replicas) {
             writeReplica(json, replica);

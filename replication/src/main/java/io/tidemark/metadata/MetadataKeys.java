@@ -26,6 +26,12 @@ public final class MetadataKeys {
     /** Holds a counter per broker that reveals a rollback of the store. */
     public static final Key BROKER_CHECKPOINTS = Key.of("/brokers/checkpoints");
 
+    /** During a repair: says for each broker in which round it has published its inventory, and in how many parts. */
+    public static final Key REPORTS = Key.of("/brokers/reports");
+
+    /** During a repair: the parts of the inventories. */
+    public static final Key INVENTORIES = Key.of("/brokers/inventories");
+
     public static final Key TOPICS = Key.of("/brokers/topics");
     /** Directory of tombstones, by topic id. */
     public static final Key TOMBSTONES = Key.of("/brokers/tombstones");
@@ -61,6 +67,11 @@ public final class MetadataKeys {
     /** The sequence number of a broker's last metadata checkpoint. */
     public static Key brokerCheckpoint(int broker) {
         return BROKER_CHECKPOINTS.child(Integer.toString(broker));
+    }
+
+    /** Lists the logs that a broker must quarantine before the incarnation after the given one (R39). */
+    public static Key divergedLogs(int broker, long incarnation) {
+        return Key.of("/brokers/diverged/" + broker + "-" + incarnation);
     }
 
     /** Holds {@code draining}, or the broker's last incarnation when it was retired. */

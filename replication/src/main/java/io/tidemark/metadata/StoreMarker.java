@@ -22,6 +22,10 @@ public record StoreMarker(Kind kind, String clusterId, String operation, String 
     /** Starts the operation id of a live move. */
     public static final String LIVE = "live-";
 
+    /** The operation id of a marker that is not paired with a source store. */
+    public static final String IMPORT = "import";
+
+    private static final String REPAIR = "the brokers, because the coordination service has gone back in time; round=";
     private static final String EPOCH_PREFIX = "fenced by 'tidemark metadata' (see /cluster/id):";
     private static final Pattern FORMAT = Pattern.compile(
             "(moved|moving|importing) cluster=(\\S+) operation=(\\S+) (?:to|from)=(.*)", Pattern.DOTALL);
@@ -34,6 +38,15 @@ public record StoreMarker(Kind kind, String clusterId, String operation, String 
         MOVING,
         /** The source of a committed move. */
         MOVED
+    }
+
+    /** Returns the marker of a repair (R38). Earlier releases take it for that of an interrupted rebuild. */
+    public static StoreMarker ofRepair(String clusterId, long round) {
+        return new StoreMarker(Kind.IMPORTING, clusterId, IMPORT, REPAIR + Long.toHexString(round));
+    }
+
+    public boolean isRepair() {
+        return peer.startsWith(REPAIR);
     }
 
     /** Returns the marker, or empty if the value is an ordinary cluster id. */
@@ -95,6 +108,10 @@ public record StoreMarker(Kind kind, String clusterId, String operation, String 
 
     /** Explains why the store cannot be used, and what to do. */
     public String problem() {
+        if (isRepair()) {
+            return "the brokers are repairing the metadata, which has gone back in time: clusterId=" + clusterId
+                    + "; start all brokers, and see their health or logs if they stay fenced";
+        }
         return switch (kind) {
             case MOVED ->
                 "the metadata was moved to another store: clusterId=" + clusterId + ", movedTo=" + peer

@@ -48,7 +48,7 @@ public final class MetadataMigration {
                 // Brokers must not take the markers of this move for those of an aborted live one.
                 .filter(marker -> !marker.isLive() || source.marker().isPresent())
                 .map(StoreMarker::operation)
-                .filter(operation -> !operation.equals(SnapshotWriter.IMPORT));
+                .filter(operation -> !operation.equals(StoreMarker.IMPORT));
 
         if (source.marker().isPresent()) {
             StoreMarker marker = source.marker().get();
@@ -181,7 +181,7 @@ public final class MetadataMigration {
         StoreContents target = to.read();
         if (target.marker().isPresent()) {
             StoreMarker marker = target.marker().get();
-            if (!marker.operation().equals(SnapshotWriter.IMPORT)
+            if (!marker.operation().equals(StoreMarker.IMPORT)
                     || !marker.clusterId().equals(snapshot.clusterId())) {
                 throw fenced(to, marker);
             }

@@ -1,15 +1,29 @@
 package io.tidemark.migration;
 
 import io.tidemark.metadata.Inventory;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.StoreMarker;
+import io.tidemark.move.MoveFailure;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
+import io.tidemark.rebuild.Plan;
+import io.tidemark.rebuild.RebuildPlanner;
+import io.tidemark.rebuild.RepairSteps;
+import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.agrona.concurrent.SystemEpochClock;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds the metadata of a stopped cluster from its data directories, after the coordination store was lost or
- * restored from a backup. Immutable.
+ * Rebuilds the metadata of a cluster from its data directories, after the coordination store was lost or restored from
+ * a backup. Brokers do that by themselves for a restored store, unless one is missing or records are at risk; {@link
+ * #fromRunningBrokers} then decides. Immutable.
  *
  * <pre>{@code
  * List<DirectoryInventory> inventories = directories.stream().map(DirectoryInventory::scan).toList();
@@ -26,13 +40,18 @@ import org.agrona.concurrent.SystemEpochClock;
 public final class MetadataRebuild {
     private static final int RISKS_SHOWN_MAX = 10;
 
-    private final List<Inventory> inventories;
+    /** Null if running brokers publish them. */
+    private final @Nullable List<Inventory> inventories;
+
     private final Set<Integer> lostBrokers;
     private final Set<UUID> deletedTopics;
     private final boolean acceptsDataLoss;
 
     private MetadataRebuild(
-            List<Inventory> inventories, Set<Integer> lostBrokers, Set<UUID> deletedTopics, boolean acceptsDataLoss) {
+            @Nullable List<Inventory> inventories,
+            Set<Integer> lostBrokers,
+            Set<UUID> deletedTopics,
+            boolean acceptsDataLoss) {
         this.inventories = inventories;
         this.lostBrokers = lostBrokers;
         this.deletedTopics = deletedTopics;
@@ -51,10 +70,45 @@ public final class MetadataRebuild {
     }
 
     /**
+     * Prepares the decision of a repair that running brokers wait for. They continue once it is written.
+     *
+     * @return a rebuild that accepts no data loss
+     */
+    public static MetadataRebuild fromRunningBrokers() {
+        return new MetadataRebuild(null, Set.of(), Set.of(), false);
+    }
+
+    /**
+     * Makes the brokers repair a store that they would not repair by themselves, such as an empty one, and returns at
+     * once. No broker serves from that store until all have reported to it.
+     *
+     * @param store empty, or holding metadata of this cluster
+     * @param clusterId the cluster, as the brokers' errors and their {@code meta.properties} name it
+     * @param options dry run and progress
+     * @throws MigrationException if the store is not as required, or a request fails
+     */
+    public static void startRepair(MetadataStore store, String clusterId, MigrationOptions options) {
+        StoreContents found = store.read();
+        // A repair that was started with a mistyped id has written nothing but its fence.
+        if (found.marker().filter(StoreMarker::isRepair).isEmpty()
+                || !found.values().isEmpty()) {
+            checkTarget(found, clusterId);
+        }
+        if (found.find(MetadataKeys.BROKER_IDS).isPresent()) {
+            throw new MigrationException("an import or rebuild was interrupted: store=" + store + "; run it again");
+        }
+        StoreMarker marker =
+                StoreMarker.ofRepair(SnapshotValidator.checkClusterId(clusterId), new SecureRandom().nextLong());
+        if (!options.dryRun()) {
+            store.await(requests -> RepairSteps.begin(requests, found.find(MetadataKeys.CLUSTER_ID), marker));
+        }
+    }
+
+    /**
      * Consents to the {@linkplain RebuildReport#risks() risks}. Affected partitions get a declared loss, as after an
      * unclean election.
      *
-     * @param value whether to proceed although directories or logs are missing or corrupt
+     * @param value whether to proceed although directories or logs are missing, corrupt or diverged
      * @return the changed copy
      */
     public MetadataRebuild withDataLossAccepted(boolean value) {
@@ -93,27 +147,91 @@ public final class MetadataRebuild {
      * @param store empty, or holding metadata of the same cluster
      * @param options dry run and progress
      * @return what was written, or would be in a dry run
-     * @throws MigrationException if brokers are running, the inventories conflict with each other or with the store,
-     *     consent is missing, or a request fails
+     * @throws MigrationException if the brokers of given inventories are running, no repair waits for a decision, the
+     *     inventories conflict with each other or with the store, consent is missing, or a request fails
      */
     public RebuildReport writeTo(MetadataStore store, MigrationOptions options) {
-        String clusterId = SnapshotValidator.checkClusterId(BrokerSurvey.clusterIdOf(inventories));
         options.report("reading " + store);
+        long nowMs = SystemEpochClock.INSTANCE.time();
+        if (inventories == null) {
+            return store.await(requests -> RepairSteps.current(requests)
+                    .thenCompose(round -> decide(
+                            round.orElseThrow(() -> new MigrationException("no repair waits for a decision: store="
+                                    + store + "; check the URI, or start a repair with --cluster-id")),
+                            nowMs,
+                            options)));
+        }
+        String clusterId = SnapshotValidator.checkClusterId(clusterIdOf(inventories));
         StoreContents found = store.read();
         checkTarget(found, clusterId);
-        RebuildPlanner.Plan plan = RebuildPlanner.plan(
-                inventories, found.values(), lostBrokers, deletedTopics, SystemEpochClock.INSTANCE.time());
-        List<String> risks = plan.report().risks();
+        found.requireStoppedBrokers();
+        Plan plan;
+        try {
+            plan = RebuildPlanner.plan(inventories, found.values(), lostBrokers, deletedTopics, nowMs);
+        } catch (MoveFailure conflict) {
+            throw new MigrationException(String.valueOf(conflict.getMessage()), conflict);
+        }
+        RebuildReport report = approve(clusterId, plan, options);
+        SnapshotWriter.replace(
+                store, found, new MetadataSnapshot(clusterId, plan.values()), "data directories", options);
+        return report;
+    }
+
+    private CompletableFuture<RebuildReport> decide(RepairSteps round, long nowMs, MigrationOptions options) {
+        return round.reports()
+                .thenCompose(reports -> round.plan(reports, lostBrokers, deletedTopics, nowMs))
+                .thenCompose(plan -> {
+                    if (!plan.missing().isEmpty()) {
+                        throw new MigrationException("brokers have not reported, so nothing was changed: brokers="
+                                + plan.missing() + "; start them, or name those that are gone with --lost-broker");
+                    }
+                    RebuildReport report = approve(round.clusterId(), plan, options);
+                    return options.dryRun()
+                            ? CompletableFuture.completedFuture(report)
+                            : round.commit(plan, options::report).thenApply(done -> report);
+                });
+    }
+
+    private RebuildReport approve(String clusterId, Plan plan, MigrationOptions options) {
+        if (!plan.conflicts().isEmpty()) {
+            throw new MigrationException(plan.conflicts().get(0));
+        }
+        List<String> risks = plan.risks();
         if (!risks.isEmpty() && !acceptsDataLoss && !options.dryRun()) {
             throw new MigrationException(
                     "acknowledged records may be lost, so nothing was changed: risks=" + risks.size() + " "
                             + risks.stream().limit(RISKS_SHOWN_MAX).toList()
-                            + "; supply the missing data directories, or review all risks"
+                            + "; supply any missing data directories, or review all risks"
                             + " with --dry-run and add --accept-data-loss");
         }
-        SnapshotWriter.replace(
-                store, found, new MetadataSnapshot(clusterId, plan.values()), "data directories", options);
-        return plan.report();
+        return new RebuildReport(
+                clusterId,
+                plan.partitions().stream().map(MetadataRebuild::describe).toList(),
+                plan.warnings(),
+                risks);
+    }
+
+    private static RebuildReport.Partition describe(Plan.Partition partition) {
+        PartitionState state = partition.state();
+        return new RebuildReport.Partition(
+                partition.topic(),
+                partition.id().topicId(),
+                partition.id().partition(),
+                state.assignment(),
+                state.isr().stream().map(Replica::broker).toList(),
+                partition.endOffset(),
+                state.loss().leaderEpoch() == state.leaderEpoch());
+    }
+
+    private static String clusterIdOf(List<Inventory> inventories) {
+        Map<String, List<Integer>> brokers = inventories.stream()
+                .collect(Collectors.groupingBy(
+                        Inventory::clusterId, Collectors.mapping(Inventory::brokerId, Collectors.toList())));
+        if (brokers.size() != 1) {
+            throw new MigrationException(
+                    "the data directories must belong to exactly one cluster: brokersByClusterId=" + brokers);
+        }
+        return inventories.get(0).clusterId();
     }
 
     private static void checkTarget(StoreContents found, String clusterId) {
@@ -125,11 +243,10 @@ public final class MetadataRebuild {
         }
         // The other store of a move may be usable.
         found.marker()
-                .filter(marker -> !marker.operation().equals(SnapshotWriter.IMPORT))
+                .filter(marker -> !marker.operation().equals(StoreMarker.IMPORT))
                 .ifPresent(marker -> {
                     throw new MigrationException("cannot use store=" + found.store() + ": " + marker.problem()
                             + ". If the other store of that move is lost, rebuild into an unused path");
                 });
-        found.requireStoppedBrokers();
     }
 }

@@ -5,9 +5,6 @@ import io.tidemark.move.StoreCopy;
 
 /** Makes a fenced store equal to a snapshot. A rerun continues an interrupted run. */
 record SnapshotWriter(MetadataStore store, StoreFence fence, MigrationOptions options) {
-    /** The operation id of a marker that is not paired with a source store. */
-    static final String IMPORT = "import";
-
     /** Replaces whatever was found, unless this is a dry run. The origin names the snapshot's source in messages. */
     static void replace(
             MetadataStore store,
@@ -17,7 +14,8 @@ record SnapshotWriter(MetadataStore store, StoreFence fence, MigrationOptions op
             MigrationOptions options) {
         found.requireStoppedBrokers();
         if (!options.dryRun()) {
-            StoreMarker marker = new StoreMarker(StoreMarker.Kind.IMPORTING, snapshot.clusterId(), IMPORT, origin);
+            StoreMarker marker =
+                    new StoreMarker(StoreMarker.Kind.IMPORTING, snapshot.clusterId(), StoreMarker.IMPORT, origin);
             new SnapshotWriter(store, StoreFence.install(store, found, marker), options).write(snapshot);
         }
     }

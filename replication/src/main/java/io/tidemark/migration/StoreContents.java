@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /** The Tidemark keys read from the named store, with their versions, including ephemeral keys and any fence. */
 record StoreContents(String store, SortedMap<Key, Entry> entries) {
@@ -48,16 +47,7 @@ record StoreContents(String store, SortedMap<Key, Entry> entries) {
 
     /** The entries of {@link #snapshot}, also of a store without a cluster id. */
     Map<Key, byte[]> values() {
-        Map<Key, byte[]> values = new TreeMap<>();
-        for (Entry entry : entries.values()) {
-            if (StoreCopy.isCopied(entry)) {
-                values.put(entry.key(), entry.value());
-            }
-        }
-        find(MetadataKeys.CONTROLLER_EPOCH)
-                .flatMap(StoreMarker::epochOf)
-                .ifPresent(epoch -> values.put(MetadataKeys.CONTROLLER_EPOCH, epoch));
-        return values;
+        return StoreCopy.valuesOf(entries);
     }
 
     void requireStoppedBrokers() {

@@ -4,11 +4,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** A step of a move or copy was rejected or has failed. The message says what to do. */
+/** A step of a move, copy or rebuild was rejected or has failed. The message says what to do. */
 public final class MoveFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    MoveFailure(String message) {
+    public MoveFailure(String message) {
         super(message);
     }
 

@@ -70,7 +70,11 @@ public final class Store {
     }
 
     CompletableFuture<List<Entry>> registrations() {
-        return call(client.list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)).thenApply(Listing::entries);
+        return list(MetadataKeys.BROKER_IDS);
+    }
+
+    public CompletableFuture<List<Entry>> list(Key directory) {
+        return call(client.list(directory, ReadMode.LINEARIZABLE)).thenApply(Listing::entries);
     }
 
     public CompletableFuture<TxnResult> tryCommit(Txn.Builder txn) {

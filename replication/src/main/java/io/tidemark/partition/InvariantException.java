@@ -22,7 +22,8 @@ public final class InvariantException extends RuntimeException {
     public static InvariantException epochBelowLog(int leaderEpoch, int logEpoch) {
         return new InvariantException(
                 StoreRollback.message("leaderEpoch=" + leaderEpoch + ", logEpoch=" + logEpoch)
-                        + "; the replica is offline until the broker restarts",
+                        + "; the replica is offline; bring back the current store and restart the broker, or "
+                        + StoreRollback.REPAIR,
                 false);
     }
 

@@ -47,6 +47,7 @@ import java.util.concurrent.ThreadLocalRandom;
             "io.tidemark.move",
             "io.tidemark.partition",
             "io.tidemark.pipeline",
+            "io.tidemark.rebuild",
             "io.tidemark.security",
             "io.tidemark.service",
             "io.tidemark.text",
@@ -113,6 +114,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.broker..",
                     "io.tidemark.migration..",
                     "io.tidemark.move..",
+                    "io.tidemark.rebuild..",
                     "io.tidemark.security..")
             .should()
             .dependOnClassesThat()
@@ -251,6 +253,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.broker..",
                     "io.tidemark.migration..",
                     "io.tidemark.move..",
+                    "io.tidemark.rebuild..",
                     "io.tidemark.coordination..")
             .and()
             .haveNameNotMatching(".*\\.BrokerAddresses(\\$.*)?")
@@ -313,6 +316,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.metadata..",
                     "io.tidemark.migration..",
                     "io.tidemark.move..",
+                    "io.tidemark.rebuild..",
                     "io.tidemark.wire..",
                     "io.tidemark.fetch..",
                     "io.tidemark.transport..")

@@ -42,7 +42,7 @@ class LeftOutOfRebuildTest {
             cluster.close(1);
             Path log = cluster.directory(2).resolve("t-1");
             final byte[] before = Files.readAllBytes(log.resolve(SEGMENT));
-            // As in a directory of release 0.1. With a checkpoint, the broker would reject the new store.
+            // As in a directory of release 0.1. With a checkpoint, the broker would begin a repair.
             Files.delete(cluster.directory(2).resolve("tidemark.metadata-checkpoint"));
             String uri = "local:" + root.resolve("rebuilt");
             try (MetadataStore store = MetadataStore.open(uri, CoordinationConfig.defaults())) {

@@ -2,12 +2,11 @@ package io.tidemark.tools;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
-import io.tidemark.broker.BrokerStartException;
+import io.tidemark.broker.BrokerState;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.coordination.CoordinationConfig;
@@ -88,39 +87,25 @@ class RestoredStoreTest {
         complete.close();
         restartFrom("backup");
 
-        // It saw nothing after the backup, so it starts.
+        // It saw nothing after the backup, so it registers and leads.
         Broker unaware = start(2);
-        assertNamesTheRepair(String.valueOf(
-                assertThrows(BrokerStartException.class, () -> start(1)).getMessage()));
-        unaware.close();
-        awaitNoRegistrations();
-
-        CommandRun rebuild = CommandRun.of(
-                "metadata",
-                "rebuild",
-                "--to",
-                uri,
-                root.resolve("b1").toString(),
-                root.resolve("b2").toString());
-        assertEquals(0, rebuild.exitCode(), rebuild.describe());
-        start(2);
+        Machine.await("a leader", WAIT, () -> !unaware.leaderships().isEmpty(), () -> "");
         Broker repaired = start(1);
+        awaitRunning(repaired);
+
         assertEquals(2, send(repaired, "rebuilt"));
         assertEquals(List.of("before", "after", "rebuilt"), read(repaired, 3));
     }
 
     static Stream<Arguments> restores() {
-        return Stream.of(
-                        Arguments.of("etcd", "backup", "back in time"),
-                        Arguments.of("zk", "empty", "back in time|has lost its metadata"),
-                        Arguments.of("zk", "backup", "back in time"))
+        return Stream.of(Arguments.of("etcd", "backup"), Arguments.of("zk", "empty"), Arguments.of("zk", "backup"))
                 .limit(Boolean.getBoolean("tidemark.long") ? Long.MAX_VALUE : 2);
     }
 
     @ParameterizedTest
     @MethodSource("restores")
     @Sampled
-    void shouldStopARunningBroker(String backEnd, String directory, String cause) throws IOException {
+    void shouldRepairTheStoreOfARunningBroker(String backEnd, String directory) throws IOException {
         serve(backEnd);
         Broker broker = start(1);
         backUp();
@@ -128,17 +113,40 @@ class RestoredStoreTest {
         createTopic(broker, "t", 1);
         awaitSecondCheckpoint(1);
 
+        assertEquals(0, send(broker, "before"));
+        String registration = broker.state().reason();
+
         restartFrom(directory);
 
-        Machine.await(
-                "the failure",
-                WAIT,
-                () -> broker.state().cause().isPresent(),
-                () -> broker.state().toString());
-        String reason = broker.state().reason();
-        assertTrue(reason.matches(".*(" + cause + ").*tidemark metadata rebuild.*"), reason);
-        Machine.await(
-                "the end of the session", WAIT, () -> broker.counters().get("coordination.connected") == 0, () -> "");
+        Machine.await("the fence", WAIT, () -> !broker.state().reason().equals(registration), () -> registration);
+        if (directory.equals("empty")) {
+            followAdvice(broker, "--cluster-id");
+        }
+        awaitRunning(broker);
+        assertEquals(1, send(broker, "after"));
+        assertEquals(List.of("before", "after"), read(broker, 2));
+    }
+
+    @Test
+    void shouldStartFencedAndLetTheOperatorGiveUpAMissingBroker() throws IOException {
+        serve("zk");
+        try (Broker first = start(1);
+                Broker second = start(2)) {
+            backUp();
+            createTopic(first, "t", 1, 2);
+            assertEquals(0, send(second, "before"));
+        }
+        restartFrom("backup");
+
+        Broker alone = start(1);
+
+        assertEquals(BrokerState.Status.FENCED, alone.state().status());
+        Machine.await("the reason", WAIT, () -> alone.health().reason().contains("brokers [2]"), () -> "");
+        CommandRun early = CommandRun.of("metadata", "rebuild", "--live", "--to", uri, "--accept-data-loss");
+        assertTrue(early.describe().contains("have not reported"), early.describe());
+        followAdvice(alone, "--lost-broker 2");
+        awaitRunning(alone);
+        assertEquals(List.of("before"), read(alone, 1));
     }
 
     /** Leaves the backup so far behind that the restored server does not catch up with what the broker has seen. */
@@ -184,8 +192,23 @@ class RestoredStoreTest {
         }
     }
 
-    private static void assertNamesTheRepair(String message) {
-        assertTrue(message.contains("back in time") && message.contains("tidemark metadata rebuild"), message);
+    private static void followAdvice(Broker broker, String flag) {
+        Machine.await(
+                "advice",
+                WAIT,
+                () -> broker.health().reason().contains(flag),
+                () -> broker.health().reason());
+        CommandRun run = CommandRun.of(
+                broker.health().reason().replaceAll(".*`tidemark (.*)`.*", "$1").split(" ", -1));
+        assertEquals(0, run.exitCode(), run.describe());
+    }
+
+    private static void awaitRunning(Broker broker) {
+        Machine.await(
+                "the repair",
+                WAIT,
+                () -> broker.state().isRunning(),
+                () -> broker.state().toString());
     }
 
     private Broker start(int id) {
@@ -235,21 +258,6 @@ class RestoredStoreTest {
             }
         }
         return values;
-    }
-
-    /** The sessions in the backup have to expire. */
-    private void awaitNoRegistrations() {
-        try (var store = Coordinations.open(uri, CoordinationConfig.defaults())) {
-            Machine.await(
-                    "no registrations",
-                    WAIT,
-                    () -> store.list(Key.of("/brokers/ids"), ReadMode.LINEARIZABLE)
-                            .toCompletableFuture()
-                            .join()
-                            .entries()
-                            .isEmpty(),
-                    () -> uri);
-        }
     }
 
     private void backUp() throws IOException {

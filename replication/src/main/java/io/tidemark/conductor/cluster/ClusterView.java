@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterView {
     private final Map<Integer, PeerAddress> lastAddresses = new HashMap<>();
+    private final Map<Integer, BrokerRegistration> latest = new TreeMap<>();
     private final Map<UUID, TopicState> topics = new HashMap<>();
     private final Map<PartitionId, StoredPartition> states = new LinkedHashMap<>();
     private final Map<PartitionId, StoredPartition> unpublished = new LinkedHashMap<>();
@@ -67,11 +68,27 @@ public final class ClusterView {
         brokers = new TreeMap<>(registered);
         for (KnownBroker known : registered.values()) {
             BrokerRegistration broker = known.registration();
+            latest.merge(broker.broker(), broker, (a, b) -> b.incarnation() > a.incarnation() ? b : a);
             lastAddresses.put(
                     broker.broker(),
                     new PeerAddress(broker.broker(), broker.incarnation(), broker.host(), broker.port()));
         }
         isDirty = true;
+    }
+
+    /** Returns the highest incarnation seen of each broker, also of those that have left. */
+    public Collection<BrokerRegistration> latestRegistrations() {
+        return latest.values();
+    }
+
+    /** Replaces all topics and states, because a repair may have dropped some without a tombstone. */
+    public void replace(List<StoredPartition> repaired) {
+        unpublishedDeletions.addAll(topics.keySet());
+        topics.clear();
+        states.clear();
+        unpublished.clear();
+        isDirty = true;
+        repaired.forEach(this::apply);
     }
 
     /** Returns whether the registrations have been read at least once. */
@@ -195,7 +212,7 @@ public final class ClusterView {
         return deleted.contains(topicId);
     }
 
-    Set<UUID> deleted() {
+    public Set<UUID> deleted() {
         return deleted.all();
     }
 

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -57,7 +58,7 @@ public final class BrokerSession {
     }
 
     /** Receives changes of this broker's registration. */
-    public interface Events {
+    public interface Events extends RollbackDetector.Events {
         void registered(Registration registration);
 
         /**
@@ -72,7 +73,14 @@ public final class BrokerSession {
         /** The broker is permanently barred from the cluster. */
         void rejected(String reason);
 
-        void attemptFailed(Throwable cause);
+        /** The directory belongs to a cluster, and the store to none. A start fails, and a running broker retries. */
+        void storeEmpty(String problem, String clusterId, boolean isStarting);
+
+        /** See {@link RollbackDetector#findLostState}. */
+        CompletionStage<Optional<String>> findLostState();
+
+        /** Precedes each incarnation. The named logs must be quarantined. */
+        CompletionStage<?> prepare(Set<String> divergedLogs);
 
         /** Asks whether a registered incarnation is serving at its address. Completing the result ends the probe. */
         CompletableFuture<Boolean> probe(BrokerRegistration other);
@@ -328,7 +336,8 @@ public final class BrokerSession {
             Optional<Entry> controllerEpoch,
             Optional<Entry> checkpoint,
             long knownEpoch,
-            MetadataCheckpoint knownCheckpoint) {}
+            MetadataCheckpoint knownCheckpoint,
+            Optional<String> lostState) {}
 
     private void read(int current, Session with) {
         // Taken before the reads: a value that the broker learns later may be newer than their results.
@@ -344,19 +353,27 @@ public final class BrokerSession {
             reads.add(coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture());
         }
         CompletionStage<Found> all = CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
-                .thenApply(done -> new Found(
-                        reads.get(0).join(),
-                        reads.get(1).join(),
-                        reads.get(2).join(),
-                        reads.get(3).join(),
-                        reads.get(4).join(),
-                        knownEpoch,
-                        knownCheckpoint));
+                .thenCombine(
+                        events.findLostState(),
+                        (done, lostState) -> new Found(
+                                reads.get(0).join(),
+                                reads.get(1).join(),
+                                reads.get(2).join(),
+                                reads.get(3).join(),
+                                reads.get(4).join(),
+                                knownEpoch,
+                                knownCheckpoint,
+                                lostState));
+        then(current, all, found -> decide(current, with, found));
+    }
+
+    /** Continues or fails the attempt, unless it has ended. */
+    private <T> void then(int current, CompletionStage<T> step, Consumer<T> next) {
         calls.then(
-                all,
-                found -> {
+                step,
+                result -> {
                     if (current == attempt) {
-                        decide(current, with, found);
+                        next.accept(result);
                     }
                 },
                 failure -> failed(current, failure));
@@ -364,11 +381,12 @@ public final class BrokerSession {
 
     private void decide(int current, Session with, Found found) {
         if (found.clusterId().isEmpty() && directory.clusterId().isPresent()) {
-            reject("data directory belongs to another cluster, or the coordination store has lost its metadata:"
-                    + " dataDirectory=" + profile.dataDirectory() + ", directoryClusterId="
-                    + directory.clusterId().get()
-                    + ", storeClusterId=none; check the coordination URI and its path; if the store was lost, "
-                    + StoreRollback.REPAIR);
+            awaitOwnCluster(
+                    current,
+                    "data directory belongs to another cluster, or the coordination store has lost its metadata:"
+                            + " dataDirectory=" + profile.dataDirectory() + ", directoryClusterId="
+                            + directory.clusterId().get()
+                            + ", storeClusterId=none; check the coordination URI and its path");
             return;
         }
         if (found.clusterId().isEmpty()) {
@@ -382,6 +400,10 @@ public final class BrokerSession {
             failed(current, new ConnectionLostException(marker.get().problem()));
             return;
         }
+        if (marker.filter(StoreMarker::isRepair).isPresent()) {
+            joinRepair(current, marker.get().clusterId());
+            return;
+        }
         if (marker.isPresent()) {
             reject(marker.get().problem());
             return;
@@ -392,13 +414,14 @@ public final class BrokerSession {
             return;
         }
         try {
-            String problem = storeProblem(clusterId, found);
-            if (problem != null && hasRegistered && directory.clusterId().equals(Optional.of(clusterId))) {
-                stopOtherBrokers(current, problem);
+            Optional<String> foreign = foreignProblem(clusterId);
+            if (foreign.isPresent()) {
+                reject(foreign.get());
                 return;
             }
-            if (problem != null) {
-                reject(problem);
+            Optional<String> evidence = Optional.ofNullable(rollbackOf(found)).or(found::lostState);
+            if (evidence.isPresent()) {
+                beginRepair(current, clusterId, evidence, found.broker());
                 return;
             }
             if (found.broker().isPresent()) {
@@ -408,7 +431,8 @@ public final class BrokerSession {
             long counted = MetadataJson.numberOf(found.incarnation());
             // A lost registration request has already used an incarnation in the directory.
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
-            begin(current, with, clusterId, incarnation, found);
+            long checkpoint = MetadataJson.numberOf(found.checkpoint());
+            prepare(current, counted, () -> begin(current, with, clusterId, incarnation, checkpoint, found));
         } catch (MetadataFormatException broken) {
             if (hasRegistered) {
                 failed(current, broken);
@@ -418,13 +442,16 @@ public final class BrokerSession {
         }
     }
 
-    private @Nullable String storeProblem(String clusterId, Found found) {
-        Optional<String> known = directory.clusterId();
-        if (known.isPresent() && !known.get().equals(clusterId)) {
-            return "data directory belongs to another cluster: dataDirectory=" + profile.dataDirectory()
-                    + ", directoryClusterId=" + known.get() + ", storeClusterId=" + clusterId
-                    + "; check the coordination URI and its path, or use another data directory";
-        }
+    private Optional<String> foreignProblem(String clusterId) {
+        return directory
+                .clusterId()
+                .filter(known -> !known.equals(clusterId))
+                .map(known -> "data directory belongs to another cluster: dataDirectory=" + profile.dataDirectory()
+                        + ", directoryClusterId=" + known + ", storeClusterId=" + clusterId
+                        + "; check the coordination URI and its path, or use another data directory");
+    }
+
+    private @Nullable String rollbackOf(Found found) {
         long epoch = MetadataJson.numberOf(found.controllerEpoch());
         if (epoch < found.knownEpoch()) {
             return StoreRollback.message("key=" + MetadataKeys.CONTROLLER_EPOCH + ", storeEpoch=" + epoch
@@ -439,17 +466,49 @@ public final class BrokerSession {
                         MetadataKeys.brokerIncarnation(id), found.incarnation(), saved.incarnation());
     }
 
-    /**
-     * Resets the checkpoints in a store that has gone back under this running broker, and then rejects it. A broker
-     * that was down meanwhile has no evidence of its own, and would lead with a log that lacks acknowledged records
-     * (R17).
-     */
-    private void stopOtherBrokers(int current, String problem) {
-        RollbackDetector.resetCheckpoints(coordination, calls, profile.brokerId(), () -> {
-            if (current == attempt) {
-                reject(problem);
-            }
-        });
+    /** A running broker waits if the repair is for another cluster, because the operator may have mistyped its id. */
+    private void joinRepair(int current, String clusterId) {
+        Optional<String> foreign = foreignProblem(clusterId);
+        if (foreign.isEmpty()) {
+            events.repairNeeded(clusterId, Optional.empty());
+        } else {
+            awaitOwnCluster(current, foreign.get());
+        }
+    }
+
+    private void awaitOwnCluster(int current, String problem) {
+        events.storeEmpty(problem, directory.clusterId().orElseThrow(), !hasRegistered);
+        failed(current, new ConnectionLostException(problem));
+    }
+
+    /** A copy of the directory that has run in a copy of the cluster must not stop the original cluster. */
+    private void beginRepair(int current, String clusterId, Optional<String> evidence, Optional<Entry> registered) {
+        Runnable repair = () -> events.repairNeeded(clusterId, evidence);
+        if (hasRegistered || registered.isEmpty()) {
+            repair.run();
+        } else {
+            probeCopy(
+                    current,
+                    MetadataJson.decodeBroker(
+                            registered.get().key().path(), registered.get().value()),
+                    repair);
+        }
+    }
+
+    /** The key is read after the cluster id, so that no rebuild is still writing it. */
+    private void prepare(int current, long counted, Runnable next) {
+        if (counted == 0) {
+            next.run();
+            return;
+        }
+        then(
+                current,
+                coordination.get(MetadataKeys.divergedLogs(profile.brokerId(), counted), ReadMode.LINEARIZABLE),
+                found -> {
+                    Set<String> names = Set.copyOf(
+                            found.map(Entry::valueText).orElse("").lines().toList());
+                    then(current, events.prepare(names), done -> next.run());
+                });
     }
 
     private void createCluster(int current, Session with) {
@@ -532,15 +591,10 @@ public final class BrokerSession {
         CompletableFuture<Boolean> started = events.probe(other);
         probe = started;
         probeDeadlineNs = nowNs + PROBE_TIMEOUT_NS;
-        calls.then(
-                started,
-                isServing -> {
-                    if (current == attempt) {
-                        probe = null;
-                        then.accept(isServing);
-                    }
-                },
-                failure -> failed(current, failure));
+        then(current, started, isServing -> {
+            probe = null;
+            then.accept(isServing);
+        });
     }
 
     private String copyProblem(BrokerRegistration other) {
@@ -549,9 +603,8 @@ public final class BrokerSession {
                 + ", dataDirectory=" + profile.dataDirectory();
     }
 
-    private void begin(int current, Session with, String clusterId, long incarnation, Found found) {
+    private void begin(int current, Session with, String clusterId, long incarnation, long checkpoint, Found found) {
         firstIncarnation = Math.min(firstIncarnation, incarnation);
-        long checkpoint = MetadataJson.numberOf(found.checkpoint());
         // A checkpoint is saved after the store has it, so a crash can miss one.
         boolean missedCheckpoints = checkpoint > found.knownCheckpoint().sequence() + 1;
         calls.then(

@@ -1,6 +1,7 @@
 package io.tidemark.conductor.session;
 
 import io.tidemark.conductor.cluster.CoordinationCalls;
+import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
@@ -12,20 +13,25 @@ import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StoreRollback;
-import java.time.Duration;
-import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that the coordination store was rolled back. After a change to the metadata of its replicas, the broker
  * increments a counter in the store and then saves it on disk, so a backup that lacks the change has a lower counter.
  * Epochs cannot replace the counter: other brokers raise them again on the restored store.
+ *
+ * <p>The counter lags behind the changes, and covers only the broker's own replicas. A running broker therefore also
+ * looks for the latest partition state that it has seen.
  *
  * <p>One request is in flight at a time, and one write covers all changes before it. Owned by the conductor.
  */
@@ -37,8 +43,8 @@ public final class RollbackDetector {
     private final Coordination coordination;
     private final CoordinationCalls calls;
     private final BrokerDirectory directory;
-    private final Consumer<String> onRollback;
-    private final Consumer<Throwable> onFailure;
+    private final Supplier<List<StoredPartition>> seen;
+    private final Events events;
 
     private @Nullable Registration registration;
     private @Nullable CompletableFuture<Void> flushed;
@@ -51,20 +57,28 @@ public final class RollbackDetector {
     private long dueNs;
     private long nowNs;
 
+    /** Receives what the detector finds. */
+    public interface Events {
+        /** Without evidence, another broker has begun the repair. */
+        void repairNeeded(String clusterId, Optional<String> evidence);
+
+        void attemptFailed(Throwable cause);
+    }
+
     /** Creates a detector that is idle until the broker has registered. */
     public RollbackDetector(
             int brokerId,
             Coordination coordination,
             CoordinationCalls calls,
             BrokerDirectory directory,
-            Consumer<String> onRollback,
-            Consumer<Throwable> onFailure) {
+            Supplier<List<StoredPartition>> seen,
+            Events events) {
         this.key = MetadataKeys.brokerCheckpoint(brokerId);
         this.coordination = coordination;
         this.calls = calls;
         this.directory = directory;
-        this.onRollback = onRollback;
-        this.onFailure = onFailure;
+        this.seen = seen;
+        this.events = events;
     }
 
     /** Returns the error message if a counter is below a value that the store confirmed before it was read. */
@@ -75,34 +89,54 @@ public final class RollbackDetector {
                 : null;
     }
 
-    /** Sets the counters of the other brokers to 0. Runs {@code then} afterwards, or after a request has failed. */
-    static void resetCheckpoints(Coordination coordination, CoordinationCalls calls, int brokerId, Runnable then) {
-        Key own = MetadataKeys.brokerCheckpoint(brokerId);
-        byte[] zero = MetadataJson.encodeNumber(0);
-        calls.then(
-                coordination.list(MetadataKeys.BROKER_CHECKPOINTS, ReadMode.LINEARIZABLE),
-                found -> found.entries().stream()
-                        .filter(entry -> !entry.key().equals(own) && !Arrays.equals(entry.value(), zero))
-                        .findFirst()
-                        .ifPresentOrElse(
-                                entry -> calls.then(
-                                        coordination.commit(Txn.builder()
-                                                .update(entry.key(), zero, entry.version())
-                                                .build()),
-                                        result -> resetCheckpoints(coordination, calls, brokerId, then),
-                                        failure -> then.run()),
-                                then),
-                failure -> then.run());
+    /** Yields the evidence if the store lacks the latest partition state that this process has seen. */
+    public CompletionStage<Optional<String>> findLostState() {
+        StoredPartition latest = seen.get().stream()
+                .max(Comparator.comparingLong(partition -> partition.version().modRevision()))
+                .orElse(null);
+        if (latest == null) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        Key stateKey = MetadataKeys.partitionState(latest.topic().name(), latest.id());
+        String evidence = StoreRollback.message(
+                "key=" + stateKey + ", missingPartitionEpoch=" + latest.state().partitionEpoch());
+        return coordination
+                .get(stateKey, ReadMode.LINEARIZABLE)
+                .thenCompose(found -> found.isPresent()
+                        ? CompletableFuture.completedStage(precedes(found.get(), latest.state()))
+                        : coordination
+                                .get(MetadataKeys.tombstone(latest.id().topicId()), ReadMode.LINEARIZABLE)
+                                .thenApply(Optional::isEmpty))
+                .thenApply(isLost -> isLost ? Optional.of(evidence) : Optional.empty());
+    }
+
+    private static boolean precedes(Entry found, PartitionState known) {
+        try {
+            PartitionState stored = MetadataJson.decodePartition(found.key().path(), found.value());
+            return known.isNewerThan(stored)
+                    || (stored.partitionEpoch() <= known.partitionEpoch()
+                            && !stored.isr().equals(known.isr()));
+        } catch (MetadataFormatException corrupt) {
+            // This is no evidence, and must stop only its own partition.
+            return false;
+        }
+    }
+
+    /** A repair removes the counter. */
+    public void repairBegun() {
+        hasWritten = false;
+        version = null;
     }
 
     /** The broker has registered, or the metadata of one of its replicas has changed. */
     public void changed() {
         isChanged = true;
-        checkSoon();
+        dueNs = nowNs;
     }
 
     /** Checks at the next tick; called after an outage of the store, which every restore causes. */
     public void checkSoon() {
+        version = null;
         dueNs = nowNs;
     }
 
@@ -141,26 +175,30 @@ public final class RollbackDetector {
         if (isChanged && version != null) {
             write(current, directory.metadataCheckpoint().sequence() + 1, version);
         } else {
-            calls.then(coordination.get(key, ReadMode.LINEARIZABLE), found -> check(current, found), this::failed);
+            calls.then(
+                    findLostState().thenCombine(coordination.get(key, ReadMode.LINEARIZABLE), Map::entry),
+                    found -> check(current, found.getValue(), found.getKey()),
+                    this::failed);
         }
     }
 
-    private void check(Registration current, Optional<Entry> found) {
+    private void check(Registration current, Optional<Entry> found, Optional<String> lostState) {
         long confirmed = directory.metadataCheckpoint().sequence();
         String problem;
         try {
-            // A rebuild removes the key, but only while brokers are stopped.
+            // A rebuild removes the key, but only while no broker is registered.
             problem = found.isPresent() || hasWritten ? compare(key, found, confirmed) : null;
         } catch (MetadataFormatException corrupt) {
             // This is no evidence of a rollback, and the operator can repair the value.
             failed(corrupt);
             return;
         }
-        if (problem != null && !current.session().isValid(Duration.ZERO)) {
-            // The next registration finds the same evidence, and also stops the other brokers.
-            finished(false);
-        } else if (problem != null) {
-            onRollback.accept(problem);
+        Optional<String> evidence = Optional.ofNullable(problem).or(() -> lostState);
+        if (evidence.isPresent()) {
+            // A reply to an earlier registration may be older than a repair.
+            if (current.equals(registration)) {
+                events.repairNeeded(current.clusterId(), evidence);
+            }
             finished(false);
         } else if (isChanged) {
             write(
@@ -199,7 +237,7 @@ public final class RollbackDetector {
     }
 
     private void failed(Throwable cause) {
-        onFailure.accept(cause);
+        events.attemptFailed(cause);
         dueNs = nowNs + RETRY_NS;
         finished(false);
     }

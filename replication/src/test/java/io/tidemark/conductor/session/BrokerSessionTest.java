@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -271,8 +272,8 @@ class BrokerSessionTest {
                 subject.client,
                 new CoordinationCalls(cluster.queue("detector")),
                 subject.directory,
-                subject::rejected,
-                subject::attemptFailed);
+                List::of,
+                subject);
         cluster.onTick(now -> detector.tick(subject.session.registration(), now));
         detector.changed();
         cluster.await("two attempts", () -> subject.failures.size() >= 2);
@@ -393,18 +394,18 @@ class BrokerSessionTest {
 
     // The store was restored from an old backup: its controller epoch has gone back.
     @Test
-    void shouldFailToStartWhenTheStoreHasALowerControllerEpochThanTheDirectory() {
+    void shouldBeginARepairWhenTheStoreHasALowerControllerEpochThanTheDirectory() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
         Subject subject = new Subject(1, "storage-1");
         subject.directory.epoch = 9;
 
-        cluster.await("rejected", () -> subject.rejected != null);
+        cluster.await("a repair", () -> subject.rollback != null);
 
-        String text = String.valueOf(subject.rejected);
+        String text = String.valueOf(subject.rollback);
         assertTrue(
                 text.startsWith("the coordination service has gone back in time: key=/controller_epoch, storeEpoch=4,"
-                        + " directoryEpoch=9, dataDirectory=data; it was restored from an old backup"),
+                        + " directoryEpoch=9, dataDirectory=data"),
                 text);
     }
 
@@ -440,20 +441,33 @@ class BrokerSessionTest {
 
         cluster.await("rejected", () -> subject.rejected != null);
 
-        assertTrue(String.valueOf(subject.rejected).contains("tidemark metadata rebuild"), subject.rejected);
+        assertTrue(String.valueOf(subject.rejected).contains("has lost its metadata"), subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.CLUSTER_ID).isEmpty());
     }
 
     @Test
-    void shouldRejectABackupFromBeforeTheFirstCheckpoint() {
+    void shouldRepairABackupFromBeforeTheFirstCheckpoint() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.brokerIncarnation(1), "3");
         Subject subject = new Subject(1, "storage-1");
         subject.directory.checkpoint = new MetadataCheckpoint(4, 1);
 
-        cluster.await("rejected", () -> subject.rejected != null);
+        cluster.await("a repair", () -> subject.rollback != null);
 
-        assertTrue(String.valueOf(subject.rejected).contains("stored=3, expected=4"), subject.rejected);
+        assertTrue(String.valueOf(subject.rollback).contains("stored=3, expected=4"), subject.rollback);
+    }
+
+    @Test
+    void shouldNotBeginARepairFromACopyWhileTheOriginalServes() {
+        Subject original = new Subject(1, "storage-1");
+        cluster.await("registered", () -> !original.registered.isEmpty());
+        Subject copy = new Subject(1, "storage-1");
+        copy.directory.checkpoint = new MetadataCheckpoint(4, 9);
+        copy.isOtherServing = true;
+
+        cluster.await("rejected", () -> copy.rejected != null);
+
+        assertEquals(null, copy.rollback);
     }
 
     // CO-07: the coordination service is down when the broker starts.
@@ -546,6 +560,7 @@ class BrokerSessionTest {
         private final BrokerSession session;
         private boolean wasRegisteredWhenLost;
         private @Nullable String rejected;
+        private @Nullable String rollback;
         private @Nullable Runnable beforeBegin;
         /** The result of a probe; null if there is no reply. */
         private @Nullable Boolean isOtherServing = false;
@@ -679,6 +694,26 @@ class BrokerSessionTest {
             return isOtherServing == null
                     ? new CompletableFuture<>()
                     : CompletableFuture.completedFuture(isOtherServing);
+        }
+
+        @Override
+        public void repairNeeded(String clusterId, Optional<String> evidence) {
+            rollback = evidence.orElseThrow();
+        }
+
+        @Override
+        public void storeEmpty(String problem, String clusterId, boolean isStarting) {
+            rejected(problem);
+        }
+
+        @Override
+        public CompletionStage<Optional<String>> findLostState() {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+
+        @Override
+        public CompletionStage<?> prepare(Set<String> divergedLogs) {
+            return CompletableFuture.completedStage(null);
         }
 
         @Override

@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -316,6 +317,26 @@ class ControlledShutdownStepsTest {
         @Override
         public CompletableFuture<Boolean> probe(BrokerRegistration other) {
             return CompletableFuture.completedFuture(false);
+        }
+
+        @Override
+        public void repairNeeded(String clusterId, Optional<String> evidence) {
+            rejected(evidence.toString());
+        }
+
+        @Override
+        public void storeEmpty(String problem, String clusterId, boolean isStarting) {
+            rejected(problem);
+        }
+
+        @Override
+        public CompletionStage<Optional<String>> findLostState() {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+
+        @Override
+        public CompletionStage<?> prepare(Set<String> divergedLogs) {
+            return CompletableFuture.completedStage(null);
         }
 
         @Override

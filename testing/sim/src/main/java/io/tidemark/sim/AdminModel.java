@@ -1,6 +1,7 @@
 package io.tidemark.sim;
 
 import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.coordination.Entry;
 import io.tidemark.pipeline.LaneView.ReplicaView;
 import io.tidemark.wire.GroupsTopic;
 import java.math.BigInteger;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +88,20 @@ final class AdminModel {
         } else if (path.startsWith(TOPICS) && path.endsWith(TOPIC)) {
             onTopic(nameOfKey(path), Json.object(text));
         }
+    }
+
+    /** Starts again from a repaired store, which lacks the changes that no broker had seen. */
+    void reload(Map<String, Entry> entries) {
+        topics.clear();
+        records.clear();
+        deleted.clear();
+        entries.forEach((path, entry) -> put(path, entry.valueText(), Map.of(), true));
+        updateLoaded();
+        settle();
+    }
+
+    Stream<String> deletedIds() {
+        return deleted.stream();
     }
 
     void gone(String path) {

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Kills a broker and changes its data directory, address or coordination store before it restarts. */
+/** Kills a broker and changes its data directory or address before it restarts. */
 final class DirectoryFaults implements FaultFamily {
     private static final long AGE_NS = 1_000_000_000L;
 
@@ -27,11 +27,6 @@ final class DirectoryFaults implements FaultFamily {
             case CHANGE_ADDRESS -> changeAddress(fault);
             case CORRUPT_FILES -> corruptFiles(fault, broker);
             case EMPTY_DISK -> replace(fault, broker, null);
-            case ROLL_BACK_STORE -> {
-                StoreBackup backup = StoreBackup.of(cluster);
-                nemesis.later(fault.durationNs(), () -> startOn(backup, broker));
-                yield true;
-            }
             case OLD_SNAPSHOT -> {
                 if (cluster.oracle().hasRot(broker)) {
                     yield false;
@@ -133,27 +128,5 @@ final class DirectoryFaults implements FaultFamily {
         }
         processes.restartLater(broker, fault.durationNs());
         return true;
-    }
-
-    /** Once the broker's disk is ahead of the backup, restarts it on the backup, and later on the current store. */
-    private void startOn(StoreBackup backup, SimBroker broker) {
-        SimBroker.BrokerProcess before = broker.process();
-        if (before == null
-                || before.broker.store().life().metadataCheckpoint().sequence() <= backup.checkpointOf(broker)) {
-            nemesis.later(AGE_NS, () -> startOn(backup, broker));
-            return;
-        }
-        processes.kill(broker);
-        processes.startWhenFree(broker);
-        SimBroker.BrokerProcess process = broker.process();
-        if (process != null) {
-            process.coordination.rollBackTo(backup.entries());
-            cluster.world().scheduler().after(AGE_NS, () -> {
-                if (broker.process() == process) {
-                    processes.kill(broker);
-                    processes.startWhenFree(broker);
-                }
-            });
-        }
     }
 }

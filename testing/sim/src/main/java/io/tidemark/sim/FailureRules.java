@@ -29,9 +29,6 @@ final class FailureRules {
     /** The failed logs already checked, with their end offsets at the time. */
     private final IdentityHashMap<Log, Long> failed = new IdentityHashMap<>();
 
-    /** While set, brokers are expected to stop. */
-    boolean isStoreRolledBack;
-
     FailureRules(SimCluster cluster) {
         this.cluster = cluster;
     }
@@ -49,9 +46,6 @@ final class FailureRules {
         SimBroker.BrokerProcess process = broker.process();
         if (process == null || broker.disk().hasCrashed()) {
             return;
-        }
-        if (process.coordination.writesToBackup() > 0) {
-            throw new SimViolation("C-09", "a broker wrote to a store older than its disk: broker=" + broker.id);
         }
         List<Path> failures = process.newFailures();
         for (LaneAgent lane : process.broker.lanes()) {
@@ -79,7 +73,7 @@ final class FailureRules {
         if (process.broker.conductor().isFailed() && !failedBrokers.containsKey(broker.id)) {
             recordFailure(broker, "its conductor failed");
             // The reason is only logged. A conductor may fail if it cannot persist a new incarnation.
-            if (!broker.hasDiskFailed() && !process.coordination.isRolledBack() && !isStoreRolledBack) {
+            if (!broker.hasDiskFailed()) {
                 throw new SimViolation("R-02", "a conductor failed, and no disk had failed: broker=" + broker.id);
             }
         }

@@ -146,8 +146,11 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
         CLOCK_RATE(Family.PROCESS),
         /** F45: sessions outlive their timeout, as after a leader change in the service. */
         KEEP_SESSIONS(Family.COORDINATION),
-        /** F49: the process restarts and finds an earlier revision of the store. Drawn only by plans that name it. */
-        ROLL_BACK_STORE(Family.DIRECTORY),
+
+        // Used in one of four runs without a live move.
+
+        /** F49: the store is restored from a backup. */
+        ROLL_BACK_STORE(Family.RESTORE),
 
         // Used in one run in ten.
 
@@ -210,6 +213,7 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
         COORDINATION,
         CLIENT,
         STORE,
+        RESTORE,
         ADMIN,
         LIVE_MOVE
     }

@@ -22,6 +22,8 @@ final class FaultPlan {
             new Group(0x5eed363eL, oneIn(10), 1, 3, Fault.Kind.OLD_SNAPSHOT::equals),
             new Group(0x5f175571L, oneIn(5), 3, 8, kind -> kind.family() == Fault.Family.LIVE_MOVE));
 
+    private static final Group RESTORES = new Group(0x5eed7701L, oneIn(4), 1, 3, Fault.Kind.ROLL_BACK_STORE::equals);
+
     /** Kinds of which some seeds get {@code min} to {@code max} faults more, from a random stream of their own. */
     private record Group(
             long salt, Predicate<SplittableRandom> applies, int min, int max, Predicate<Fault.Kind> includes) {
@@ -52,6 +54,9 @@ final class FaultPlan {
         List<Fault> faults = new ArrayList<>();
         if (plan.isEmpty()) {
             GROUPS.forEach(group -> faults.addAll(group.faults(seed, parameters, withinNs)));
+            if (faults.stream().noneMatch(fault -> fault.kind().family() == Fault.Family.LIVE_MOVE)) {
+                faults.addAll(RESTORES.faults(seed, parameters, withinNs));
+            }
         }
         for (int i = 0; i < count; i++) {
             Fault.Kind kind = kinds.get(i < kinds.size() ? i : random.nextInt(kinds.size()));

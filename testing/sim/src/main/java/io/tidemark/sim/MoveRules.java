@@ -116,6 +116,11 @@ final class MoveRules {
 
     private void changed(SimStore store, List<Change> changes) {
         State before = store.state();
+        if (oracle.repairs().isRolledBack()) {
+            changes.forEach(store::record);
+            oracle.repairs().onChanged(store, before);
+            return;
+        }
         String marker = store.text(CLUSTER_ID);
         for (Change change : changes) {
             if (!isPermitted(store, before, change)) {

@@ -27,6 +27,7 @@ final class Nemesis {
         families.put(Fault.Family.COORDINATION, new CoordinationFaults(cluster, this));
         families.put(Fault.Family.CLIENT, new ClientFaults(cluster, this));
         families.put(Fault.Family.STORE, new StoreFaults(cluster, this));
+        families.put(Fault.Family.RESTORE, new RestoreFaults(cluster, this));
         families.put(Fault.Family.ADMIN, new AdminFaults(cluster));
         families.put(Fault.Family.LIVE_MOVE, new LiveMoveFaults(cluster, this));
     }

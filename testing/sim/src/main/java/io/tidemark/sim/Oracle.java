@@ -46,6 +46,7 @@ final class Oracle implements SimBroker.Listener {
     private final ClientRules clients;
     private final FailureRules failures;
     private final MoveRules moves;
+    private final RepairRules repairs;
     private boolean isEpochFenced;
     private long controllerEpoch;
     private int controller = -1;
@@ -58,6 +59,7 @@ final class Oracle implements SimBroker.Listener {
         this.commits = new CommitRules(cluster, this, logs);
         this.clients = new ClientRules(this);
         this.failures = new FailureRules(cluster);
+        this.repairs = new RepairRules(cluster, this);
         this.moves = new MoveRules(cluster, this);
         for (SimStore store : cluster.stores()) {
             Coordination eyes = store.connect("oracle", this::failLater);
@@ -147,6 +149,10 @@ final class Oracle implements SimBroker.Listener {
         return moves;
     }
 
+    RepairRules repairs() {
+        return repairs;
+    }
+
     FailureRules failures() {
         return failures;
     }
@@ -222,7 +228,7 @@ final class Oracle implements SimBroker.Listener {
     }
 
     private void put(Entry entry) {
-        if (failures.isStoreRolledBack && !entry.key().path().startsWith("/brokers/ids/")) {
+        if (repairs.isSplit || (repairs.isRolledBack() && !entry.key().path().startsWith("/brokers/ids/"))) {
             return;
         }
         String path = entry.key().path();
@@ -238,6 +244,7 @@ final class Oracle implements SimBroker.Listener {
                         "K-02",
                         "an incarnation did not grow: broker=" + broker + ", before=" + before + ", now=" + seen);
             }
+            repairs.onRegistered(broker);
             checkStillElectable(broker, seen);
         } else if (path.startsWith("/brokers/to")) {
             boolean isLoaded = path.startsWith("/brokers/topics/" + SimClient.TOPIC + "/");
@@ -301,7 +308,7 @@ final class Oracle implements SimBroker.Listener {
             int broker = Integer.parseInt(path.substring("/brokers/ids/".length()));
             registered.remove(broker);
             trace("registration of " + broker + " is gone");
-        } else if (!failures.isStoreRolledBack) {
+        } else if (!repairs.isRolledBack()) {
             admin.gone(path);
         }
     }
@@ -339,7 +346,9 @@ final class Oracle implements SimBroker.Listener {
                                     + ", present=" + controllerEpoch + ", before=[" + before + "], next=[" + next
                                     + "]");
                 }
-                checkDeposed(model, before, next);
+                if (before.leader().broker() >= 0) {
+                    checkDeposed(model, before, next);
+                }
             }
             for (SeenRecord.Member member : next.isr()) {
                 if (!before.isr().contains(member) && !member.equals(next.leader())) {
@@ -433,6 +442,9 @@ final class Oracle implements SimBroker.Listener {
 
     @Override
     public void onLane(SimBroker broker) {
+        if (repairs.isSplit) {
+            return;
+        }
         failures.check(broker);
         for (ReplicaView view : loaded(broker)) {
             Mirror mirror = mirror(broker.id, view.partition());

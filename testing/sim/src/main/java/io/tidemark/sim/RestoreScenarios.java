@@ -1,60 +1,145 @@
 package io.tidemark.sim;
 
 import static io.tidemark.sim.Scenario.SECOND_NS;
+import static io.tidemark.sim.Scenario.demand;
 
-import java.util.function.Consumer;
+import java.util.Set;
 
-/** F49, C-09: the coordination store is rolled back to an earlier revision. */
+/** F49, R17, R38: the coordination store is rolled back to an earlier revision, and the brokers repair it. */
 final class RestoreScenarios {
-    void shouldRejectAStoreWithAnOlderIsr() {
-        rollBackAfter(scenario -> {
+    void shouldRepairAStoreWithAnOlderIsr(Scenario scenario) {
+        restoreStoppedCluster(scenario, () -> {
             SimBroker stale = scenario.replica(0, scenario.leader(), scenario.controller());
             scenario.kill(stale);
             scenario.awaitInSync(stale, false);
         });
     }
 
-    void shouldRejectAStoreWithAnOlderRetention() {
-        rollBackAfter(scenario -> scenario.alter("retention.ms", "-1"));
+    void shouldRepairAStoreWithAnOlderRetention(Scenario scenario) {
+        restoreStoppedCluster(scenario, () -> scenario.alter("retention.ms", "987654321"));
+        demand("C-10", scenario.cluster.store().text("/brokers/topics/t/topic").contains("987654321"), "the setting");
     }
 
-    /** Every broker that saw the change is killed, and must reject a backup from before it. */
-    static void rollBackAfter(Consumer<Scenario> change) {
-        try (Scenario scenario = new Scenario(3, 3, 2)) {
-            scenario.commit(5);
-            StoreBackup backup = StoreBackup.of(scenario.cluster);
-            change.accept(scenario);
-            scenario.commit(5);
-            scenario.runFor(SECOND_NS);
-            var running = scenario.cluster.brokers().stream()
-                    .filter(SimBroker::isRunning)
-                    .toList();
-            running.forEach(scenario::kill);
-            scenario.await(
-                    "sessions end", () -> scenario.cluster.oracle().registered().isEmpty());
-            StoreBackup current = rollBack(scenario, backup);
-
-            running.forEach(scenario::start);
-            scenario.stepUntil("all stop", () -> {
-                Scenario.demand("C-09", scenario.cluster.oracle().registered().isEmpty(), "no broker registers");
-                return running.stream().allMatch(SimBroker::hasFailed);
-            });
-
-            recover(scenario, current);
-        }
+    /** The broker without a replica has no checkpoint for the change. */
+    @Setup(replicationFactor = 2)
+    void shouldFindARollbackByTheLatestPartitionState(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("min.isr", "1"));
+        scenario.record().assignment().forEach(id -> scenario.cutFromCoordination(scenario.cluster.broker(id)));
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, spare(scenario), "waits for brokers");
     }
 
-    static StoreBackup rollBack(Scenario scenario, StoreBackup backup) {
-        StoreBackup current = StoreBackup.of(scenario.cluster);
-        scenario.cluster.oracle().failures().isStoreRolledBack = true;
-        backup.restore(scenario.cluster);
-        return current;
+    @Setup(replicationFactor = 2)
+    void shouldWaitForABrokerWithoutKnownReplicas(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("min.isr", "1"));
+        SimBroker spare = spare(scenario);
+        scenario.kill(spare);
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, scenario.leader(), "--lost-broker " + spare.id);
     }
 
-    static void recover(Scenario scenario, StoreBackup current) {
-        scenario.cluster.brokers().stream().filter(SimBroker::isRunning).forEach(scenario::kill);
-        current.restore(scenario.cluster);
-        scenario.cluster.oracle().failures().isStoreRolledBack = false;
+    /** The sessions survive, and the broker without a replica has no evidence. */
+    @Setup(replicationFactor = 2)
+    void shouldCallRegisteredBrokersIntoARepair(Scenario scenario) {
+        scenario.cluster.oracle().repairs().restore(backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1")));
+        awaitRepair(scenario);
+    }
+
+    void shouldIgnoreTheReportsOfAnEarlierRepair(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("min.isr", "1"));
+        SimBroker first = scenario.cluster.broker(1);
+        scenario.kill(first);
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, scenario.cluster.broker(2), "brokers [1]");
+        StoreBackup duringRepair = backUpBefore(scenario, () -> {
+            scenario.start(first);
+            awaitRepair(scenario);
+        });
+        scenario.cutFromCoordination(scenario.cluster.broker(2));
+        scenario.cutFromCoordination(scenario.cluster.broker(3));
+        restoreRunningCluster(scenario, duringRepair);
+        awaitReason(scenario, first, "brokers [2, 3]");
+    }
+
+    void shouldNotBringBackATopicWhoseDeletionABrokerHasMissed(Scenario scenario) {
+        scenario.await("created", scenario.client.client().createTopic("old", 1, 3, 2, false)::isDone);
+        SimBroker absent = scenario.replica(0, scenario.leader(), scenario.controller());
+        StoreBackup backup = backUpBefore(scenario, () -> {
+            scenario.kill(absent);
+            scenario.awaitUnregistered(absent);
+            scenario.await("deleted", scenario.client.client().deleteTopic("old")::isDone);
+        });
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, scenario.leader(), "brokers [" + absent.id + "]");
+        scenario.start(absent);
+        awaitRepair(scenario);
+        demand("C-10", !scenario.cluster.oracle().admin().exists("old"), "the topic stays deleted");
+    }
+
+    @Setup(brokers = 2, replicationFactor = 2, minIsr = 1)
+    void shouldAskIfALostDiskMayHaveHadTheOnlyCopy(Scenario scenario) {
+        restoreWithNewDisk(scenario);
+        awaitReason(scenario, scenario.leader(), "waits for consent");
+        RestoreFaults.decide(scenario.cluster, Set.of());
+    }
+
+    static void restoreWithNewDisk(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1"));
+        SimBroker replaced = scenario.replica(0, scenario.leader());
+        scenario.kill(replaced);
+        scenario.cluster.oracle().onDirectoryReplaced(replaced);
+        replaced.wipe();
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, scenario.leader(), "brokers [" + replaced.id + "]");
+        scenario.start(replaced);
+    }
+
+    /** Every broker that saw the change is killed, and must find that a backup lacks it. */
+    static void restoreStoppedCluster(Scenario scenario, Runnable change) {
+        scenario.commit(5);
+        StoreBackup backup = backUpBefore(scenario, change);
+        var running =
+                scenario.cluster.brokers().stream().filter(SimBroker::isRunning).toList();
+        running.forEach(scenario::kill);
+        restoreRunningCluster(scenario, backup);
+        running.forEach(scenario::start);
+        scenario.runFor(SECOND_NS);
         scenario.end();
+    }
+
+    static StoreBackup backUpBefore(Scenario scenario, Runnable change) {
+        scenario.runFor(SECOND_NS);
+        StoreBackup backup = StoreBackup.of(scenario.cluster);
+        change.run();
+        scenario.commit(5);
+        scenario.runFor(SECOND_NS);
+        return backup;
+    }
+
+    static void restoreRunningCluster(Scenario scenario, StoreBackup backup) {
+        RepairRules repairs = scenario.cluster.oracle().repairs();
+        repairs.haveAllEvidence = true;
+        repairs.endSessions();
+        repairs.restore(backup);
+    }
+
+    static void awaitRepair(Scenario scenario) {
+        scenario.await("the repair", () -> !scenario.cluster.oracle().repairs().isRolledBack());
+    }
+
+    /** Waits until the broker says why the repair cannot end. */
+    static void awaitReason(Scenario scenario, SimBroker broker, String text) {
+        int repairs = scenario.cluster.oracle().repairs().repairs();
+        scenario.await(text, () -> {
+            demand("C-10", scenario.cluster.oracle().repairs().repairs() == repairs, "the repair waits: " + text);
+            return scenario.process(broker).observer.waitsFor.contains(text);
+        });
+    }
+
+    private static SimBroker spare(Scenario scenario) {
+        return scenario.cluster.brokers().stream()
+                .filter(broker -> !scenario.record().isHolder(broker.id))
+                .findFirst()
+                .orElseThrow();
     }
 }

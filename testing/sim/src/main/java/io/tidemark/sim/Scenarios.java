@@ -39,6 +39,7 @@ final class Scenarios {
             RetentionScenarios.class,
             SilenceScenarios.class,
             SnapshotScenarios.class,
+            SplitScenarios.class,
             StallScenarios.class,
             TransactionScenarios.class,
             PinnedSpaceScenarios.class);

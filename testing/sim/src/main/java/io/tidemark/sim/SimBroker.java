@@ -116,6 +116,7 @@ final class SimBroker {
         final SimCoordination coordination;
 
         final BrokerAgents broker;
+        final SilentObserver observer = new SilentObserver();
         private final List<SimAgent> laneAgents = new ArrayList<>();
         private @Nullable SimAgent conductorAgent;
         private @Nullable SimAgent maintenanceAgent;
@@ -152,11 +153,7 @@ final class SimBroker {
                     BrokerSecurity.none(),
                     links);
             broker = new BrokerAgents(
-                    config,
-                    BrokerAgents.openStore(config, dependencies),
-                    coordination,
-                    dependencies,
-                    new SilentObserver());
+                    config, BrokerAgents.openStore(config, dependencies), coordination, dependencies, observer);
         }
 
         private void start() {

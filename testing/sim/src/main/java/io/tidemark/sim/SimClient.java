@@ -214,7 +214,9 @@ final class SimClient extends SimProcess {
         if (current == null) {
             return;
         }
-        checkView();
+        if (!cluster.oracle().repairs().isSplit) {
+            checkView();
+        }
         try {
             for (ConsumedRecord record : current.poll(Duration.ZERO)) {
                 onRecord(record);

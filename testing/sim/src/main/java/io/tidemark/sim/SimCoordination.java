@@ -1,6 +1,7 @@
 package io.tidemark.sim;
 
 import io.tidemark.coordination.Capability;
+import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Entry;
@@ -20,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +28,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A coordination client with simulated latency. Requests may arrive after their sender has died. Replies and watch
@@ -52,8 +51,6 @@ final class SimCoordination implements Coordination {
     private boolean isClosed;
     private int repliesToLose;
     private int requests;
-    private int writesToBackup;
-    private @Nullable Map<Key, Entry> backup;
 
     SimCoordination(SimProcess process, SimStore store) {
         this.store = store;
@@ -172,20 +169,6 @@ final class SimCoordination implements Coordination {
         return result;
     }
 
-    /** From now on single keys are read from a backup, which the process must reject without writing anything. */
-    void rollBackTo(Map<Key, Entry> entries) {
-        backup = entries;
-    }
-
-    boolean isRolledBack() {
-        return backup != null;
-    }
-
-    /** The writes that were attempted after {@link #rollBackTo}. */
-    int writesToBackup() {
-        return writesToBackup;
-    }
-
     private long delayNs() {
         long usual = world.parameters().coordinationNs();
         long delayNs = usual / 2 + world.random().nextLong(usual);
@@ -233,10 +216,6 @@ final class SimCoordination implements Coordination {
 
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
-        Map<Key, Entry> old = backup;
-        if (old != null) {
-            return request(() -> inner.get(key, mode)).thenApply(current -> Optional.ofNullable(old.get(key)));
-        }
         return holdsReads ? holdRead(() -> get(key, mode)) : request(() -> inner.get(key, mode));
     }
 
@@ -247,10 +226,6 @@ final class SimCoordination implements Coordination {
 
     @Override
     public CompletionStage<TxnResult> commit(Txn txn) {
-        if (isRolledBack()) {
-            writesToBackup++;
-            return new CompletableFuture<>();
-        }
         if (!hasOutdatedGuard(txn)) {
             txn.ops().forEach(this::checkVersion);
         }
@@ -258,7 +233,7 @@ final class SimCoordination implements Coordination {
                 .filter(op -> op.kind() != TxnOp.Kind.CHECK)
                 .allMatch(op -> op.key().path().startsWith("/brokers/checkpoints/"))) {
             // Scenarios hold and count other writes. The store's own faults still apply.
-            return request(() -> inner.commit(txn));
+            return request(() -> arrive(txn));
         }
         // A command copies values without parsing them.
         return carry(process.isOfLaterVersion && !(process instanceof MoveCommand) ? LaterValues.of(txn) : txn);
@@ -287,18 +262,28 @@ final class SimCoordination implements Coordination {
         }
     }
 
+    private CompletionStage<TxnResult> arrive(Txn txn) {
+        if (process instanceof SimBroker.BrokerProcess broker
+                && broker.oracle().repairs().blocks(txn)) {
+            CompletableFuture<TxnResult> failed = new CompletableFuture<>();
+            reply(() -> failed.completeExceptionally(new ConnectionLostException("injected: the store is restored")));
+            return failed;
+        }
+        return inner.commit(txn);
+    }
+
     private CompletionStage<TxnResult> carry(Txn txn) {
         if (repliesToLose > 0) {
             repliesToLose--;
             CompletableFuture<TxnResult> unknown = new CompletableFuture<>();
-            request(() -> inner.commit(txn))
+            request(() -> arrive(txn))
                     .whenComplete((value, failure) ->
                             unknown.completeExceptionally(new OutcomeUnknownException("injected: the reply is lost")));
             return unknown;
         }
         if (holdsReplies) {
             CompletableFuture<TxnResult> held = new CompletableFuture<>();
-            request(() -> inner.commit(txn))
+            request(() -> arrive(txn))
                     .whenComplete((value, failure) -> heldReplies.add(isKnown -> {
                         if (!isKnown) {
                             held.completeExceptionally(new OutcomeUnknownException("injected: the reply is lost"));
@@ -311,11 +296,11 @@ final class SimCoordination implements Coordination {
             return held;
         }
         if (!isHeld(txn)) {
-            return request(() -> inner.commit(txn));
+            return request(() -> arrive(txn));
         }
         CompletableFuture<TxnResult> result = new CompletableFuture<>();
         heldResults.add(result);
-        heldCommits.add(() -> request(() -> inner.commit(txn)).whenComplete((value, failure) -> {
+        heldCommits.add(() -> request(() -> arrive(txn)).whenComplete((value, failure) -> {
             if (failure == null) {
                 result.complete(value);
             } else {

@@ -213,6 +213,12 @@ final class SimRun {
     private void converge(SimCluster cluster, Nemesis nemesis) {
         nemesis.heal();
         SlowDisks.set(cluster, 0);
+        require(
+                cluster,
+                HEAL_BOUND_NS,
+                "L-20",
+                "no repair ends",
+                () -> !cluster.oracle().repairs().isRolledBack());
         MoveEnd.awaitUsableStore(cluster);
         cluster.runFor(2 * SECOND_NS);
         cluster.clients().forEach(SimClient::stopSending);

@@ -1,11 +1,19 @@
 package io.tidemark.sim;
 
-import static io.tidemark.sim.Checks.assertNull;
-import static io.tidemark.sim.RestoreScenarios.recover;
-import static io.tidemark.sim.RestoreScenarios.rollBack;
-import static io.tidemark.sim.RestoreScenarios.rollBackAfter;
+import static io.tidemark.sim.RestoreScenarios.awaitReason;
+import static io.tidemark.sim.RestoreScenarios.awaitRepair;
+import static io.tidemark.sim.RestoreScenarios.backUpBefore;
+import static io.tidemark.sim.RestoreScenarios.restoreRunningCluster;
+import static io.tidemark.sim.RestoreScenarios.restoreStoppedCluster;
+import static io.tidemark.sim.RestoreScenarios.restoreWithNewDisk;
 import static io.tidemark.sim.Scenario.SECOND_NS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.partition.StoreRollback;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -14,36 +22,68 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ScenarioExtension.class)
 final class RestoreScenariosTest {
     @Test
-    void shouldRejectAStoreThatLacksATopic() {
-        rollBackAfter(scenario ->
-                scenario.await("created", scenario.client.client().createTopic("later", 1, 3, 2, false)::isDone));
+    void shouldRepairAStoreThatLacksATopic(Scenario scenario) {
+        restoreStoppedCluster(
+                scenario,
+                () -> scenario.await("created", scenario.client.client().createTopic("later", 1, 3, 2, false)::isDone));
+        assertTrue(scenario.cluster.oracle().admin().exists("later"));
     }
 
     @Test
-    void shouldStopWhenTheStoreIsRolledBackUnderALiveSession() {
-        try (Scenario scenario = new Scenario(1, 1, 1)) {
-            StoreBackup backup = StoreBackup.of(scenario.cluster);
-            scenario.alter("retention.ms", "-1");
-            scenario.commit(5);
-            scenario.runFor(SECOND_NS);
-            StoreBackup current = rollBack(scenario, backup);
+    void shouldNeedNoConsentForANewDiskIfMinIsrCoversIt(Scenario scenario) {
+        restoreWithNewDisk(scenario);
+        awaitRepair(scenario);
+        assertEquals(-1, scenario.record().lossEpoch());
+    }
 
-            scenario.runFor(31 * SECOND_NS);
+    @Test
+    void shouldCompareTheLogsOfALostBrokerThatReturns(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("min.isr", "1"));
+        SimBroker lost = scenario.replica(0, scenario.leader());
+        scenario.kill(lost);
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, scenario.leader(), "--lost-broker " + lost.id + " ");
+        RestoreFaults.decide(scenario.cluster, Set.of(lost.id));
+        scenario.commit(5);
+        scenario.runFor(SECOND_NS);
 
-            Scenario.demand("C-09", scenario.leader().hasFailed(), "the broker stops");
-            recover(scenario, current);
+        // This changes no key. It tells the oracle to expect a repair.
+        scenario.cluster.oracle().repairs().restore(StoreBackup.of(scenario.cluster));
+        scenario.start(lost);
+        awaitRepair(scenario);
+        scenario.commit(5);
+    }
+
+    /** Broker 1 writes the result. */
+    @Test
+    @Tag("slow")
+    void shouldFinishAfterACrashAtAnyWriteOfTheRepair() {
+        boolean isRepaired = false;
+        for (int writes = 1; !isRepaired; writes++) {
+            try (Scenario scenario = new Scenario(2, 2, 2)) {
+                restoreRunningCluster(scenario, backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1")));
+                for (int i = 0; i < writes; i++) {
+                    var before = Map.copyOf(scenario.cluster.store().entries());
+                    scenario.stepUntil(
+                            "a write",
+                            () -> !before.equals(scenario.cluster.store().entries()));
+                }
+                isRepaired = !scenario.cluster.oracle().repairs().isRolledBack();
+                scenario.powerOff(scenario.cluster.broker(1));
+                scenario.end();
+                assertEquals(-1, scenario.record().lossEpoch(), "writes=" + writes);
+                assertEquals(1, scenario.record().leaderEpoch() / StoreRollback.REBUILD_EPOCH_MARGIN);
+            }
         }
     }
 
     @Test
     @Tag("slow")
-    void shouldRejectAnOlderStoreAmongOtherFaults() {
-        for (long seed = 1; seed <= 2; seed++) {
-            assertNull(
-                    SimRun.of(seed, "ROLL_BACK_STORE KILL_LEADER LOSE_REPLY MOVE", false)
-                            .run()
-                            .violation(),
-                    "seed=" + seed);
-        }
+    void shouldRepairAnOlderStoreAmongOtherFaults() {
+        SimResult result = SimRun.of(1, "ROLL_BACK_STORE KILL_LEADER LOSE_REPLY MOVE", false)
+                .run();
+
+        assertNull(result.violation(), "seed=1");
+        assertTrue(result.sometimes().containsKey(RepairRules.REPAIRED));
     }
 }

@@ -27,7 +27,8 @@ import picocli.CommandLine.Spec;
         name = "rebuild",
         description = {
             "Rebuilds lost or restored metadata from the brokers' data directories.",
-            "Stop all brokers and give the data directory of each, or a file from 'tidemark metadata inventory'.",
+            "Brokers repair restored metadata by themselves. With --live, this decides what they wait for.",
+            "Otherwise stop them, and give the data directory of each, or a file from 'tidemark metadata inventory'.",
             "The store may be empty or hold older metadata of the same cluster, which is merged and replaced.",
             "Logs are not changed, and are checked only as at a start; 'tidemark log verify' reads them in full.",
             "If the command is interrupted, run it again.",
@@ -36,12 +37,22 @@ import picocli.CommandLine.Spec;
 final class RebuildCommand extends Subcommand implements Runnable {
     private final StoreOptions to = new StoreOptions("--", "--to", "--coordination");
 
-    @Parameters(arity = "1..*", paramLabel = "DIR|FILE", description = "A data directory or inventory for each broker.")
+    @Parameters(arity = "0..*", paramLabel = "DIR|FILE", description = "A data directory or inventory for each broker.")
     private List<Path> sources = new ArrayList<>();
+
+    @Option(names = "--live", description = "Use the inventories that the running brokers have published.")
+    private boolean isLive;
+
+    @Option(
+            names = "--cluster-id",
+            paramLabel = "ID",
+            description =
+                    "With --live: start a repair, also of an empty store. No broker serves until all have reported.")
+    private String clusterId = "";
 
     @Option(
             names = "--accept-data-loss",
-            description = "Proceed although directories or logs are missing or corrupt, and declare"
+            description = "Proceed although directories or logs are missing, corrupt or diverged, and declare"
                     + " a loss for the affected partitions.")
     private boolean acceptDataLoss;
 
@@ -69,9 +80,16 @@ final class RebuildCommand extends Subcommand implements Runnable {
 
     @Override
     public void run() {
+        if (isLive != sources.isEmpty()) {
+            throw usageError("give either a DIR|FILE for each stopped broker, or --live");
+        }
         MigrationOptions options = write.toMigrationOptions(terminal());
+        if (!clusterId.isEmpty()) {
+            startRepair(options);
+            return;
+        }
         List<DirectoryInventory> inventories = sources.stream().map(this::read).toList();
-        MetadataRebuild rebuild = MetadataRebuild.from(inventories)
+        MetadataRebuild rebuild = (isLive ? MetadataRebuild.fromRunningBrokers() : MetadataRebuild.from(inventories))
                 .withLostBrokers(lostBrokers)
                 .withDeletedTopics(deletedTopics)
                 .withDataLossAccepted(acceptDataLoss);
@@ -80,17 +98,31 @@ final class RebuildCommand extends Subcommand implements Runnable {
             print(report);
             if (!report.risks().isEmpty() && !acceptDataLoss) {
                 throw new CommandFailure("dry run: acknowledged records may be lost: risks="
-                        + report.risks().size() + "; supply the missing data directories, or add --accept-data-loss");
+                        + report.risks().size() + "; supply any missing data directories, or add --accept-data-loss");
             }
-            String summary = "clusterId=" + report.clusterId() + ", brokers="
-                    + inventories.stream()
-                            .map(DirectoryInventory::brokerId)
-                            .sorted()
-                            .toList() + ", partitions=" + report.partitions().size();
+            List<Integer> brokers = inventories.stream()
+                    .map(DirectoryInventory::brokerId)
+                    .sorted()
+                    .toList();
+            String summary = "clusterId=" + report.clusterId() + (isLive ? "" : ", brokers=" + brokers)
+                    + ", partitions=" + report.partitions().size();
+            String next =
+                    isLive ? "the brokers continue by themselves" : "start the brokers with coordination=" + target;
             out().println(
                             options.dryRun()
                                     ? "dry run: would rebuild " + summary + " in " + target
-                                    : "rebuilt " + summary + "; start the brokers with coordination=" + target);
+                                    : "rebuilt " + summary + "; " + next);
+        }
+    }
+
+    private void startRepair(MigrationOptions options) {
+        if (!isLive || acceptDataLoss || !lostBrokers.isEmpty() || !deletedTopics.isEmpty()) {
+            throw usageError("--cluster-id needs --live, and only starts a repair; give decisions in a second run");
+        }
+        try (MetadataStore target = to.open()) {
+            MetadataRebuild.startRepair(target, clusterId, options);
+            out().println((options.dryRun() ? "dry run: would start" : "started") + " a repair of " + target
+                    + "; start any stopped brokers; their health says if they need a decision");
         }
     }
 

@@ -1,4 +1,4 @@
-package io.tidemark.migration;
+package io.tidemark.rebuild;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,7 +15,7 @@ import io.tidemark.metadata.InventoryJson;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.ReplicaMetadata;
-import io.tidemark.migration.RebuildPlanner.Plan;
+import io.tidemark.move.MoveFailure;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -48,6 +48,7 @@ class RebuildPlannerTest {
     private final Set<Integer> lostBrokers = new HashSet<>();
     private final Set<UUID> deletedTopics = new HashSet<>();
     private Optional<ReplicaMetadata> saved = Optional.of(new ReplicaMetadata(TOPIC, STATE));
+    private List<Inventory.Sample> samples = List.of();
     private Condition condition = Condition.INTACT;
 
     @Test
@@ -64,8 +65,9 @@ class RebuildPlannerTest {
         Plan plan = plan(broker(1, log(90, 90, FIRST)), broker(2, log(95, 95, FIRST, new EpochStart(3, 40))));
 
         assertEquals(
-                List.of("t-0: broker 1 has committed records from offset 40 that the newest log lacks"),
-                plan.report().risks());
+                List.of("t-0: broker 1 has 50 records from offset 40 that are committed,"
+                        + " and that the chosen log lacks"),
+                plan.risks());
         assertEquals(40, state(plan).loss().fromOffset());
     }
 
@@ -102,7 +104,7 @@ class RebuildPlannerTest {
     void shouldUseAnOlderCopyOnlyIfDeclared() {
         store.put(MetadataKeys.brokerIncarnation(1), MetadataJson.encodeNumber(9));
         Inventory copy = broker(1, log(50, 50, FIRST));
-        assertThrows(MigrationException.class, () -> plan(copy));
+        assertThrows(MoveFailure.class, () -> plan(copy));
 
         lostBrokers.add(1);
         assertEquals(List.of(new Replica(1, 10)), state(plan(copy)).isr());
@@ -116,7 +118,7 @@ class RebuildPlannerTest {
         Plan plan = plan(broker(1, log(50, 50, FIRST)), behind, broker(3));
 
         assertEquals(List.of(3, 1), state(plan).target());
-        assertEquals(List.of(), plan.report().risks());
+        assertEquals(List.of(), plan.risks());
     }
 
     @Test
@@ -127,7 +129,7 @@ class RebuildPlannerTest {
         Plan plan = plan(broker(1), broker(2, log(50, 50, FIRST)), broker(3, log(50, 50, FIRST)));
 
         assertEquals(List.of(2, 3), state(plan).assignment());
-        assertEquals(List.of(), plan.report().risks());
+        assertEquals(List.of(), plan.risks());
     }
 
     @Test
@@ -135,12 +137,12 @@ class RebuildPlannerTest {
         store.put(MetadataKeys.brokerIncarnation(2), MetadataJson.encodeNumber(1));
         store.put(MetadataKeys.brokerIncarnation(9), MetadataJson.encodeNumber(4));
         Inventory[] both = {broker(1, log(50, 50, FIRST)), broker(2, log(50, 50, FIRST))};
-        assertEquals(List.of(), plan(both).report().risks());
-        assertTrue(plan(both).report().warnings().toString().contains("broker 9"));
-        assertTrue(plan(both[0]).report().risks().get(0).startsWith("broker 2 has no current"));
+        assertEquals(List.of(), plan(both).risks());
+        assertTrue(plan(both).warnings().toString().contains("broker 9"));
+        assertTrue(plan(both[0]).risks().get(0).startsWith("broker 2 has no current"));
 
         store.put(MetadataKeys.drain(9), MetadataJson.encodeNumber(4));
-        assertEquals(List.of(), plan(both).report().warnings());
+        assertEquals(List.of(), plan(both).warnings());
         assertTrue(plan(both).values().containsKey(MetadataKeys.drain(9)));
     }
 
@@ -158,9 +160,11 @@ class RebuildPlannerTest {
     void shouldLetTheOperatorChooseBetweenTwoTopicsOfOneName() {
         UUID oldId = new UUID(2, 2);
         Inventory current = broker(1, log(50, 50, FIRST));
-        Inventory old =
-                broker(3, new LogSummary("t", new PartitionId(oldId, 0), List.of(FIRST), 99, 99, "", Optional.empty()));
-        assertThrows(MigrationException.class, () -> plan(current, old));
+        Inventory old = broker(
+                3,
+                new LogSummary(
+                        "t", new PartitionId(oldId, 0), List.of(FIRST), 99, 99, "", Optional.empty(), List.of()));
+        assertTrue(plan(current, old).conflicts().get(0).startsWith("two topics have one name"));
 
         deletedTopics.add(oldId);
         store.putAll(plan(current, old).values());
@@ -172,19 +176,61 @@ class RebuildPlannerTest {
     void shouldPlanTheSameAfterAnyPartOfThePlanWasWritten() {
         Inventory[] brokers = {broker(1, log(40, 40, FIRST)), broker(2, log(50, 40, FIRST))};
         Plan first = plan(brokers);
+        // The write that removes the fence stores this key.
+        first.values().remove(MetadataKeys.CONTROLLER_EPOCH);
         new TreeMap<>(first.values()).forEach((key, value) -> {
             store.put(key, value);
-            assertEquals(first.report().partitions(), plan(brokers).report().partitions());
+            assertEquals(first.partitions(), plan(brokers).partitions());
         });
     }
 
+    @Test
+    void shouldFindThatOneEpochBeganAtTwoOffsets() {
+        Plan plan = plan(
+                broker(1, log(90, 90, FIRST, new EpochStart(1, 60))),
+                broker(2, log(50, 50, FIRST, new EpochStart(1, 40))));
+
+        assertEquals(40, state(plan).loss().fromOffset());
+        assertEquals(List.of(ONE), state(plan).isr());
+        assertTrue(plan.values().containsKey(MetadataKeys.divergedLogs(2, INCARNATION)));
+    }
+
+    @Test
+    void shouldFindOtherRecordsInLogsWithTheSameEpochsAndEnd() {
+        samples = List.of(new Inventory.Sample(40, 1), new Inventory.Sample(49, 2));
+        Inventory one = broker(1, log(50, 50, FIRST, new EpochStart(1, 40)));
+        samples = List.of(new Inventory.Sample(40, 1), new Inventory.Sample(49, 3));
+        Plan plan = plan(one, broker(2, log(50, 50, FIRST, new EpochStart(1, 40))));
+
+        assertEquals(1, plan.risks().size());
+        assertEquals(List.of(ONE), state(plan).isr());
+    }
+
+    @Test
+    void shouldKeepItsChoiceInASecondRebuild() {
+        Inventory[] sides = {broker(1, log(90, 90, FIRST)), broker(2, log(45, 45, FIRST, new EpochStart(3, 40)))};
+        store.putAll(plan(sides).values());
+
+        assertEquals(List.of(ONE), state(plan(sides)).isr());
+        assertTrue(plan(sides).values().containsKey(MetadataKeys.divergedLogs(2, INCARNATION)));
+    }
+
+    @Test
+    void shouldNotTakeRetentionForADivergence() {
+        Plan plan = plan(
+                broker(1, log(90, 90, new EpochStart(3, 70))), broker(2, log(90, 90, FIRST, new EpochStart(3, 40))));
+
+        assertEquals(List.of(ONE, TWO), state(plan).isr());
+    }
+
     private LogSummary log(long end, long highWatermark, EpochStart... epochs) {
-        return new LogSummary("t", ID, List.of(epochs), end, highWatermark, "", saved);
+        return new LogSummary("t", ID, List.of(epochs), end, highWatermark, "", saved, samples);
     }
 
     private Inventory broker(int id, LogSummary... logs) {
-        Inventory inventory =
-                new Inventory("cluster", id, INCARNATION, condition, 7, List.of(logs), List.of(), List.of());
+        Inventory inventory = new Inventory(
+                "cluster", id, INCARNATION, condition, 7, List.of(logs), List.of(), List.of(), Optional.empty());
+        assertEquals(inventory, InventoryJson.decompress("key", InventoryJson.compress(inventory)));
         assertEquals(inventory, InventoryJson.decode(InventoryJson.encode(inventory)));
         return inventory;
     }

@@ -1,4 +1,4 @@
-package io.tidemark.migration;
+package io.tidemark.rebuild;
 
 import io.tidemark.coordination.Key;
 import io.tidemark.image.TopicState;

@@ -1,4 +1,6 @@
-package io.tidemark.migration;
+package io.tidemark.rebuild;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.coordination.Key;
 import io.tidemark.image.Tombstone;
@@ -8,7 +10,9 @@ import io.tidemark.metadata.Inventory.Condition;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.move.MoveFailure;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,20 +22,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the new content of the store from the inventories and its old content. Pure. */
-final class RebuildPlanner {
+public final class RebuildPlanner {
     /** Added to epochs and revisions, because those in which nothing was written leave no trace on disk. */
     static final int EPOCH_MARGIN = StoreRollback.REBUILD_EPOCH_MARGIN;
 
     private static final long PRODUCER_ID_MARGIN = 1L << 32;
-
-    /** The complete new content of the store, and its description. */
-    record Plan(Map<Key, byte[]> values, RebuildReport report) {}
 
     private final List<Inventory> inventories;
     private final StaleMetadata stale;
@@ -40,8 +43,10 @@ final class RebuildPlanner {
     private final Set<Integer> needed;
 
     private final Map<Key, byte[]> values;
-    private final List<RebuildReport.Partition> partitions = new ArrayList<>();
+    private final List<Plan.Partition> partitions = new ArrayList<>();
+    private final Map<Integer, StringJoiner> diverged = new TreeMap<>();
     private final List<String> warnings;
+    private final List<String> conflicts = new ArrayList<>();
     private final List<String> risks = new ArrayList<>();
 
     private RebuildPlanner(List<Inventory> inventories, StaleMetadata stale, Set<Integer> lostBrokers) {
@@ -53,18 +58,18 @@ final class RebuildPlanner {
         this.warnings = new ArrayList<>(stale.warnings());
     }
 
-    static Plan plan(
+    public static Plan plan(
             List<Inventory> inventories,
             Map<Key, byte[]> stored,
             Set<Integer> lostBrokers,
             Set<UUID> deletedTopics,
             long nowMs) {
-        String clusterId = BrokerSurvey.clusterIdOf(inventories);
+
         return new RebuildPlanner(inventories, new StaleMetadata(stored), lostBrokers)
-                .plan(clusterId, deletedTopics, nowMs);
+                .plan(lostBrokers, deletedTopics, nowMs);
     }
 
-    private Plan plan(String clusterId, Set<UUID> deletedTopics, long nowMs) {
+    private Plan plan(Set<Integer> lostBrokers, Set<UUID> deletedTopics, long nowMs) {
         long controllerEpoch = EPOCH_MARGIN
                 + inventories.stream()
                         .mapToLong(Inventory::controllerEpoch)
@@ -76,17 +81,28 @@ final class RebuildPlanner {
         values.put(MetadataKeys.CONTROLLER_EPOCH, MetadataJson.encodeNumber(controllerEpoch));
         values.put(MetadataKeys.PRODUCER_IDS, MetadataJson.encodeNumber(producerIds));
         inventories.forEach(this::addBroker);
-        if (stale.incarnations().isEmpty()) {
+        if (stale.incarnations().isEmpty() && !brokers.areRunning()) {
             warnings.add("the store lists no brokers, so check that these are all: brokers=" + brokers.present()
                     + "; if one was left out, rebuild again with it before starting any broker");
         }
         Map<UUID, TopicSurvey> topics = surveyTopics();
-        deletedTopics.forEach(id -> addTombstone(id, topics.remove(id), nowMs));
+        inventories.stream()
+                .flatMap(inventory -> inventory.memory().stream())
+                .flatMap(memory -> memory.deletedTopics().stream())
+                .forEach(id -> Optional.ofNullable(topics.remove(id)).ifPresent(topic -> addTombstone(topic, nowMs)));
+        deletedTopics.forEach(id -> declareDeleted(id, topics.remove(id), nowMs));
         selectTopics(topics.values()).forEach(topic -> addTopic(topic, controllerEpoch));
         reportMissingBrokers();
-        return new Plan(
-                values,
-                new RebuildReport(clusterId, List.copyOf(partitions), List.copyOf(warnings), List.copyOf(risks)));
+        diverged.forEach((broker, logs) -> values.put(
+                MetadataKeys.divergedLogs(broker, brokers.incarnation(broker)),
+                logs.toString().getBytes(UTF_8)));
+        Set<Integer> absent = new TreeSet<>(needed);
+        absent.removeAll(brokers.present());
+        // If such a broker returns with its logs, it finds a rollback, and its logs are compared too.
+        absent.forEach(broker -> values.put(MetadataKeys.brokerCheckpoint(broker), MetadataJson.encodeNumber(0)));
+        absent.addAll(brokers.lost());
+        absent.removeAll(lostBrokers);
+        return new Plan(values, List.copyOf(partitions), List.copyOf(warnings), List.copyOf(risks), conflicts, absent);
     }
 
     /** A broker without replicas was probably emptied and removed, so its absence needs no consent. */
@@ -107,14 +123,16 @@ final class RebuildPlanner {
     private void addBroker(Inventory inventory) {
         int broker = inventory.brokerId();
         values.put(MetadataKeys.brokerIncarnation(broker), MetadataJson.encodeNumber(brokers.incarnation(broker)));
+        // Running brokers need consent only for the partitions that have too few other replicas.
+        List<String> damage = brokers.areRunning() ? warnings : risks;
         if (inventory.condition() == Condition.FLUSHED_LOST) {
-            risks.add("broker " + broker + " has a log that failed, shrank or disappeared");
+            damage.add("broker " + broker + " has a log that failed, shrank or disappeared");
         } else if (inventory.condition() == Condition.UNFLUSHED_LOST) {
             warnings.add(
                     "broker " + broker + " did not shut down cleanly and may have lost writes that were not fsynced");
         }
         if (!inventory.unidentified().isEmpty()) {
-            risks.add("broker " + broker + " has logs without a readable partition.metadata: logs="
+            damage.add("broker " + broker + " has logs without a readable partition.metadata: logs="
                     + inventory.unidentified());
         }
         if (!inventory.strays().isEmpty()) {
@@ -135,12 +153,18 @@ final class RebuildPlanner {
         return topics;
     }
 
-    private void addTombstone(UUID id, @Nullable TopicSurvey topic, long nowMs) {
+    private void addTombstone(TopicSurvey topic, long nowMs) {
+        values.put(
+                MetadataKeys.tombstone(topic.id()),
+                MetadataJson.encode(new Tombstone(topic.id(), topic.name(), nowMs)));
+    }
+
+    private void declareDeleted(UUID id, @Nullable TopicSurvey topic, long nowMs) {
         if (topic != null) {
-            values.put(MetadataKeys.tombstone(id), MetadataJson.encode(new Tombstone(id, topic.name(), nowMs)));
+            addTombstone(topic, nowMs);
             risks.add("brokers will delete the logs of a topic declared as deleted: " + topic);
         } else if (!values.containsKey(MetadataKeys.tombstone(id))) {
-            throw new MigrationException(
+            throw new MoveFailure(
                     "no data directory has the topic declared as deleted: topicId=" + id + "; check the id");
         }
     }
@@ -154,13 +178,13 @@ final class RebuildPlanner {
         for (TopicSurvey topic : byHasLogs.getOrDefault(true, List.of())) {
             TopicSurvey other = selected.put(topic.name(), topic);
             if (other != null) {
-                throw new MigrationException("two topics have one name, because a broker missed a deletion: (" + other
-                        + ") and (" + topic + "); give the id of the older one with --deleted-topic");
+                conflicts.add("two topics have one name, because a broker missed a deletion: (" + other + ") and ("
+                        + topic + "); give the id of the older one with --deleted-topic");
             }
         }
         boolean mayLackLogs = !brokers.lost().isEmpty()
                 || inventories.stream()
-                        .anyMatch(inventory -> inventory.condition() == Condition.FLUSHED_LOST
+                        .anyMatch(inventory -> brokers.condition(inventory.brokerId()) == Condition.FLUSHED_LOST
                                 || !inventory.unidentified().isEmpty());
         for (TopicSurvey topic : byHasLogs.getOrDefault(false, List.of())) {
             if (!mayLackLogs || selected.putIfAbsent(topic.name(), topic) != null) {
@@ -175,15 +199,21 @@ final class RebuildPlanner {
         values.put(MetadataKeys.topic(topic.name()), MetadataJson.encode(topic));
         for (int number = 0; number < topic.partitions(); number++) {
             PartitionId id = new PartitionId(topic.topicId(), number);
-            PartitionRebuild partition =
-                    new PartitionRebuild(topic, number, survey.logsOf(number), stale.state(id), brokers);
-            values.put(
-                    MetadataKeys.partitionState(topic.name(), id),
-                    MetadataJson.encode(partition.state(controllerEpoch)));
-            partitions.add(partition.summary());
-            needed.addAll(partition.summary().replicas());
+            PartitionRebuild partition = new PartitionRebuild(
+                    topic, number, survey.logsOf(number), stale.state(id), brokers, controllerEpoch);
+            PartitionState state = partition.state();
+            String name = topic.name() + "-" + number;
+            values.put(MetadataKeys.partitionState(topic.name(), id), MetadataJson.encode(state));
+            partitions.add(new Plan.Partition(topic.name(), id, state, partition.endOffset()));
+            partition.replicas().forEach(needed::add);
+            for (int broker : partition.diverged()) {
+                diverged.computeIfAbsent(broker, first -> new StringJoiner("\n"))
+                        .add(name);
+                warnings.add(name + ": the log of broker " + broker + " has diverged; that broker keeps it in a"
+                        + " directory whose name ends with -stray, and copies the chosen log");
+            }
             for (String risk : partition.risks()) {
-                risks.add(topic.name() + "-" + number + ": " + risk);
+                risks.add(name + ": " + risk);
             }
         }
     }

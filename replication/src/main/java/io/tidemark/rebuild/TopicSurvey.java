@@ -1,10 +1,11 @@
-package io.tidemark.migration;
+package io.tidemark.rebuild;
 
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.move.MoveFailure;
 import io.tidemark.partition.Durability;
 import java.util.List;
 import java.util.Map;
@@ -31,8 +32,8 @@ final class TopicSurvey {
 
     void add(int broker, LogSummary log) {
         if (!log.topic().equals(name)) {
-            throw new MigrationException("one topic id has two names: topicId=" + id + ", names="
-                    + List.of(name, log.topic()) + "; move copied or renamed logs out of the data directories");
+            throw new MoveFailure("one topic id has two names: topicId=" + id + ", names=" + List.of(name, log.topic())
+                    + "; move copied or renamed logs out of the data directories");
         }
         partitions
                 .computeIfAbsent(log.id().partition(), partition -> new TreeMap<>())
@@ -73,6 +74,9 @@ final class TopicSurvey {
                 .orElseGet(() ->
                         new TopicState(name, id, count, copies, TopicCreation.MIN_ISR_DEFAULT, Durability.REPLICATED));
         // Guessed settings get no margin, so that a saved copy that is found later replaces them.
+        int revision = saved.stream()
+                .map(copy -> Math.addExact(copy.revision(), RebuildPlanner.EPOCH_MARGIN))
+                .reduce(newest.revision(), Math::max);
         TopicState topic = new TopicState(
                 name,
                 id,
@@ -80,7 +84,7 @@ final class TopicSurvey {
                 newest.replicationFactor(),
                 newest.minIsr(),
                 newest.durability(),
-                Math.addExact(newest.revision(), saved.isEmpty() ? 0 : RebuildPlanner.EPOCH_MARGIN),
+                revision,
                 saved.isEmpty() ? newest.config().with(KEEP_EVERYTHING) : newest.config(),
                 newest.growth());
         if (saved.isEmpty()) {

@@ -1,7 +1,8 @@
-package io.tidemark.migration;
+package io.tidemark.rebuild;
 
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.Condition;
+import io.tidemark.move.MoveFailure;
 import io.tidemark.partition.Replica;
 import java.util.List;
 import java.util.Map;
@@ -9,7 +10,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /** Checks that inventories belong together, and determines which brokers are missing or have lost data. Pure. */
 final class BrokerSurvey {
@@ -18,36 +18,39 @@ final class BrokerSurvey {
     private final Map<Integer, Long> storedIncarnations;
 
     BrokerSurvey(List<Inventory> inventories, StaleMetadata stale, Set<Integer> declaredLost) {
-        this.storedIncarnations = stale.incarnations();
+        this.storedIncarnations = new TreeMap<>(stale.incarnations());
         for (Inventory inventory : inventories) {
             int broker = inventory.brokerId();
             if (present.put(broker, inventory) != null) {
-                throw new MigrationException("two data directories belong to one broker: brokerId=" + broker
+                throw new MoveFailure("two data directories belong to one broker: brokerId=" + broker
                         + "; give only the one that it used last");
             }
-            if (incarnation(broker) > inventory.incarnation() && !declaredLost.contains(broker)) {
-                throw new MigrationException("the broker has run since this inventory or copy was made: brokerId="
+            if (incarnation(broker) > inventory.incarnation() && !areRunning() && !declaredLost.contains(broker)) {
+                throw new MoveFailure("the broker has run since this inventory or copy was made: brokerId="
                         + broker
                         + ", incarnation=" + inventory.incarnation() + ", storeIncarnation=" + incarnation(broker)
                         + "; take a new inventory or, if the directory came from a backup, add --lost-broker "
                         + broker);
             }
         }
+        // A running broker reports under a new incarnation. If another has seen that one, its directory is outdated.
+        inventories.stream()
+                .flatMap(inventory -> inventory.memory().stream())
+                .flatMap(memory -> memory.brokers().stream())
+                .forEach(seen -> storedIncarnations.merge(seen.broker(), seen.incarnation() + 1, Math::max));
         lost.addAll(storedIncarnations.keySet());
         lost.removeAll(present.keySet());
         lost.removeAll(stale.retired());
         lost.addAll(declaredLost);
     }
 
-    static String clusterIdOf(List<Inventory> inventories) {
-        Map<String, List<Integer>> brokers = inventories.stream()
-                .collect(Collectors.groupingBy(
-                        Inventory::clusterId, Collectors.mapping(Inventory::brokerId, Collectors.toList())));
-        if (brokers.size() != 1) {
-            throw new MigrationException(
-                    "the data directories must belong to exactly one cluster: brokersByClusterId=" + brokers);
-        }
-        return inventories.get(0).clusterId();
+    boolean areRunning() {
+        return present.values().stream()
+                .allMatch(inventory -> inventory.memory().isPresent());
+    }
+
+    private boolean isOutdated(int broker) {
+        return incarnation(broker) > inventory(broker).incarnation();
     }
 
     List<Integer> present() {
@@ -64,7 +67,20 @@ final class BrokerSurvey {
     }
 
     Condition condition(int broker) {
-        return isLost(broker) ? Condition.FLUSHED_LOST : inventory(broker).condition();
+        return isLost(broker) || isOutdated(broker)
+                ? Condition.FLUSHED_LOST
+                : inventory(broker).condition();
+    }
+
+    /** Includes earlier losses, if a partition still relies on an entry from before them. -1 means no entry. */
+    Condition condition(int broker, long entry) {
+        return isLost(broker) || entry < 0
+                ? condition(broker)
+                : inventory(broker)
+                        .memory()
+                        .map(memory -> memory.since(entry))
+                        .filter(since -> since.compareTo(condition(broker)) > 0)
+                        .orElse(condition(broker));
     }
 
     /** No margin is added: a broker that finds a higher number takes its directory for an old copy. */
@@ -77,8 +93,7 @@ final class BrokerSurvey {
      * incarnation, which starts with the log that the inventory describes.
      */
     Replica isrEntry(int broker) {
-        boolean isIntact = inventory(broker).condition() == Condition.INTACT
-                && incarnation(broker) == inventory(broker).incarnation();
+        boolean isIntact = (areRunning() || inventory(broker).condition() == Condition.INTACT) && !isOutdated(broker);
         return new Replica(broker, incarnation(broker) + (isIntact ? 0 : 1));
     }
 

@@ -1,0 +1,89 @@
+package io.tidemark.conductor;
+
+import io.tidemark.conductor.cluster.ClusterView;
+import io.tidemark.conductor.cluster.StoredPartition;
+import io.tidemark.image.TopicState;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogStore;
+import io.tidemark.log.StoreLife;
+import io.tidemark.metadata.Inventory;
+import io.tidemark.metadata.Inventory.LogSummary;
+import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.Replica;
+import io.tidemark.rebuild.LogScan;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a running broker adds to the inventory of its data directory. Its partition states are more recent than the
+ * saved ones, and it knows of brokers and deletions that no disk records. Immutable.
+ *
+ * @param counted the broker's incarnation in the store
+ * @param replicas the metadata of the partitions that are assigned to the broker
+ */
+record LiveInventory(
+        String clusterId,
+        int brokerId,
+        long counted,
+        Map<PartitionId, ReplicaMetadata> replicas,
+        List<Replica> brokers,
+        List<UUID> deletedTopics) {
+    static LiveInventory of(ClusterView view, String clusterId, int brokerId, long counted) {
+        Map<PartitionId, ReplicaMetadata> replicas = new LinkedHashMap<>();
+        for (StoredPartition known : view.states()) {
+            if (known.state().isReplica(brokerId)) {
+                TopicState topic =
+                        Objects.requireNonNullElse(view.topic(known.id().topicId()), known.topic());
+                replicas.put(known.id(), new ReplicaMetadata(topic, known.state()));
+            }
+        }
+        List<Replica> brokers = view.latestRegistrations().stream()
+                .map(seen -> new Replica(seen.broker(), seen.incarnation()))
+                .toList();
+        return new LiveInventory(clusterId, brokerId, counted, replicas, brokers, List.copyOf(view.deleted()));
+    }
+
+    /** Scans the closed logs and begins an incarnation, so that any later loss invalidates the new ISR entries. */
+    Inventory complete(LogStore store, LogConfig config) {
+        LogScan scan = LogScan.of(store, config);
+        Map<PartitionId, LogSummary> logs = new LinkedHashMap<>();
+        scan.logs().forEach(log -> logs.put(log.id(), log));
+        replicas.forEach((id, known) -> logs.put(id, merge(id, logs.get(id), known)));
+        StoreLife life = store.life();
+        long incarnation = Math.max(counted, life.previousIncarnation()) + 1;
+        long intactSince = life.beginIncarnation(incarnation);
+        Inventory.Memory memory = new Inventory.Memory(
+                brokers, deletedTopics, intactSince, Math.max(life.storedSince(), life.copiedAt()));
+        return new Inventory(
+                clusterId,
+                brokerId,
+                incarnation,
+                memory.since(life.metadataCheckpoint().incarnation()),
+                life.highestControllerEpoch(),
+                List.copyOf(logs.values()),
+                scan.unidentified(),
+                List.of(),
+                Optional.of(memory));
+    }
+
+    private static LogSummary merge(PartitionId id, @Nullable LogSummary log, ReplicaMetadata known) {
+        if (log == null) {
+            return new LogSummary(known.topic().name(), id, List.of(), 0, 0, "", Optional.of(known), List.of());
+        }
+        return new LogSummary(
+                log.topic(),
+                id,
+                log.epochs(),
+                log.endOffset(),
+                log.highWatermark(),
+                log.problem(),
+                Optional.of(known.updatedBy(log.saved().orElse(known))),
+                log.samples());
+    }
+}

@@ -1,0 +1,127 @@
+package io.tidemark.rebuild;
+
+import io.tidemark.metadata.Inventory.EpochStart;
+import io.tidemark.metadata.Inventory.LogSummary;
+import io.tidemark.metadata.Inventory.Sample;
+import io.tidemark.partition.PartitionState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the log that a partition continues with, and finds what the other logs have beyond it (R39). The latest epoch
+ * alone does not identify that log: after a rollback, a leader can be elected that lacks committed records, and two
+ * leaders can have one epoch. Pure.
+ */
+final class LogChoice {
+    private final Map<Integer, LogSummary> logs = new TreeMap<>();
+    private final Optional<PartitionState> known;
+    private final long copiesMin;
+    private final Optional<LogSummary> best;
+
+    /**
+     * The records of a broker's log from the first offset at which the chosen log differs or ends.
+     *
+     * @param committed how many of them are below its high watermark
+     * @param mayBeAcknowledged also true if enough logs have them, because a high watermark can be out of date
+     * @param isGivenUp whether an earlier declared loss covers them
+     */
+    record Tail(int broker, long from, long records, long committed, boolean mayBeAcknowledged, boolean isGivenUp) {}
+
+    /** At least {@code copiesMin} of the logs have each committed record. */
+    LogChoice(Map<Integer, LogSummary> all, Optional<PartitionState> known, long copiesMin) {
+        logs.putAll(all);
+        logs.values().removeIf(log -> log.endOffset() < 0);
+        this.known = known;
+        this.copiesMin = copiesMin;
+        this.best = logs.values().stream()
+                .min(Comparator.<LogSummary>comparingLong(log -> cost(log, Tail::committed))
+                        .thenComparingLong(log -> cost(log, Tail::records))
+                        .thenComparing(LogSummary::end, Comparator.reverseOrder()));
+    }
+
+    long endOffset() {
+        return best.map(LogSummary::endOffset).orElse(0L);
+    }
+
+    boolean isComplete(int broker) {
+        LogSummary log = logs.get(broker);
+        return log != null && log.endOffset() == endOffset() && sharedEnd(log, best.orElseThrow()) == endOffset();
+    }
+
+    /** Returns the records whose removal needs consent. */
+    Stream<Tail> losses() {
+        return best.stream().flatMap(this::losses);
+    }
+
+    private Stream<Tail> losses(LogSummary chosen) {
+        return tails(chosen).filter(tail -> tail.mayBeAcknowledged() && !tail.isGivenUp());
+    }
+
+    /** Returns the brokers whose tail must be kept, or would not be found by a comparison of epochs (R2). */
+    List<Integer> diverged() {
+        return best.stream()
+                .flatMap(this::tails)
+                .filter(tail -> tail.mayBeAcknowledged() || !isTruncated(tail))
+                .map(Tail::broker)
+                .toList();
+    }
+
+    private boolean isTruncated(Tail tail) {
+        int lastEpoch = Objects.requireNonNull(logs.get(tail.broker())).end().lastEpoch();
+        return best.orElseThrow().endOfEpoch(lastEpoch) <= tail.from();
+    }
+
+    private long cost(LogSummary chosen, ToLongFunction<Tail> records) {
+        return losses(chosen).mapToLong(records).max().orElse(0);
+    }
+
+    private Stream<Tail> tails(LogSummary chosen) {
+        return logs.entrySet().stream()
+                .map(log -> tail(log.getKey(), log.getValue(), chosen))
+                .filter(tail -> tail.records() > 0);
+    }
+
+    private Tail tail(int broker, LogSummary log, LogSummary chosen) {
+        long from = sharedEnd(log, chosen);
+        // Retention deletes only committed records.
+        long committed = Math.max(0, Math.max(log.highWatermark(), log.startOffset()) - from);
+        long copies = from == log.endOffset()
+                ? 0
+                : logs.values().stream()
+                        .filter(other -> sharedEnd(log, other) > from)
+                        .count();
+        int epoch = log.epochs().isEmpty()
+                ? log.saved().map(saved -> saved.state().leaderEpoch()).orElse(-1)
+                : log.end().lastEpoch();
+        boolean isGivenUp = known.filter(state -> epoch < state.loss().leaderEpoch() && state.entryOf(broker) < 0)
+                .isPresent();
+        return new Tail(
+                broker, from, log.endOffset() - from, committed, committed > 0 || copies >= copiesMin, isGivenUp);
+    }
+
+    /** Returns the offset below which two logs have the same records, as far as both have retained them. */
+    private static long sharedEnd(LogSummary one, LogSummary other) {
+        long start = Math.max(one.startOffset(), other.startOffset());
+        long end = Math.min(one.endOffset(), other.endOffset());
+        Stream<Long> otherEpochs = Stream.concat(one.epochs().stream(), other.epochs().stream())
+                .map(EpochStart::offset)
+                .filter(offset -> offset >= start && offset < end)
+                .filter(offset ->
+                        one.epochAt(offset).epoch() != other.epochAt(offset).epoch());
+        Map<Long, Integer> checksums =
+                other.samples().stream().collect(Collectors.toMap(Sample::offset, Sample::checksum));
+        long sameEpochsEnd = otherEpochs.reduce(end, Math::min);
+        return one.samples().stream()
+                .filter(sample -> sample.offset() >= start && sample.offset() < sameEpochsEnd)
+                .filter(sample -> checksums.getOrDefault(sample.offset(), sample.checksum()) != sample.checksum())
+                .map(sample -> one.epochAt(sample.offset()).offset())
+                .reduce(sameEpochsEnd, Math::min);
+    }
+}

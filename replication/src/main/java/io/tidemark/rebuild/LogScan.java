@@ -1,0 +1,105 @@
+package io.tidemark.rebuild;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.EpochEnd;
+import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogStore;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.Inventory.EpochStart;
+import io.tidemark.metadata.Inventory.LogSummary;
+import io.tidemark.metadata.Inventory.Sample;
+import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.partition.PartitionId;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** The logs of a data directory, and the names of those without a readable topic id. */
+public record LogScan(List<LogSummary> logs, List<String> unidentified) {
+    /** The position of the checksum in a batch. */
+    private static final int CRC = 17;
+
+    /** Opens and closes each log. None may be open. */
+    public static LogScan of(LogStore store, LogConfig config) {
+        LogScan found = new LogScan(new ArrayList<>(), new ArrayList<>());
+        for (TopicPartition name : store.existing()) {
+            store.topicIdOf(name)
+                    .ifPresentOrElse(
+                            topicId -> found.logs.add(summarize(store, name, topicId, config)),
+                            () -> found.unidentified.add(name.toString()));
+        }
+        return found;
+    }
+
+    private static LogSummary summarize(LogStore store, TopicPartition name, UUID topicId, LogConfig config) {
+        PartitionId id = new PartitionId(topicId, name.partition());
+        Optional<ReplicaMetadata> saved = store.replicaMetadata(name)
+                .flatMap(ReplicaMetadata::decode)
+                .filter(metadata -> metadata.topic().topicId().equals(topicId)
+                        && metadata.topic().name().equals(name.topic()));
+        try (Log log = store.openReplica(name, topicId, config, () -> Log.NO_OFFSET)) {
+            List<EpochStart> epochs = epochs(log);
+            long lost = log.recoveryReport().lostOffsets();
+            return new LogSummary(
+                    name.topic(),
+                    id,
+                    epochs,
+                    log.logEndOffset(),
+                    store.checkpointedHighWatermark(name),
+                    lost == 0 ? "" : "fsynced records are missing: offsets=" + lost,
+                    saved,
+                    samples(log, epochs));
+        } catch (CorruptLogException corrupt) {
+            return new LogSummary(
+                    name.topic(), id, List.of(), -1, 0, String.valueOf(corrupt.getMessage()), saved, List.of());
+        }
+    }
+
+    private static List<EpochStart> epochs(Log log) {
+        List<EpochStart> epochs = new ArrayList<>();
+        long end = log.logEndOffset();
+        int epoch = log.latestEpoch();
+        while (epoch >= 0 && end > log.logStartOffset()) {
+            EpochEnd previous = log.endOffsetForEpoch(epoch - 1);
+            long start = Math.max(previous.endOffset(), log.logStartOffset());
+            if (start < end) {
+                epochs.add(new EpochStart(epoch, start));
+            }
+            end = start;
+            epoch = previous.epoch();
+        }
+        Collections.reverse(epochs);
+        return epochs;
+    }
+
+    /**
+     * Samples the last batch, and offsets that a longer replica samples too: the first of each epoch, and in the last
+     * two epochs those at doubling distances from it. A producer may have sent its first batches to both leaders.
+     */
+    private static List<Sample> samples(Log log, List<EpochStart> epochs) {
+        NavigableSet<Long> offsets = new TreeSet<>(List.of(log.logEndOffset() - 1));
+        epochs.forEach(start -> offsets.add(start.offset()));
+        for (EpochStart start : epochs.subList(Math.max(0, epochs.size() - 2), epochs.size())) {
+            long length = log.endOffsetForEpoch(start.epoch()).endOffset() - start.offset();
+            for (long distance = 1; distance < length; distance *= 2) {
+                offsets.add(start.offset() + distance);
+            }
+        }
+        List<Sample> samples = new ArrayList<>();
+        // Each replica compacts by itself, so only whole batches are comparable.
+        for (long offset : offsets.tailSet(Math.max(log.logStartOffset(), log.cleanedOffset()))) {
+            log.forEachBatch(offset, offset + 1, batch -> {
+                if (batch.recordCount() == batch.nextOffset() - batch.baseOffset()) {
+                    samples.add(new Sample(offset, batch.buffer().getInt(batch.index() + CRC, ByteOrder.BIG_ENDIAN)));
+                }
+            });
+        }
+        return samples;
+    }
+}

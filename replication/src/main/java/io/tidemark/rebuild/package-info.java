@@ -1,0 +1,9 @@
+/**
+ * Derives a cluster's metadata from the inventories of its data directories. {@link
+ * io.tidemark.rebuild.RebuildPlanner} decides, and {@link io.tidemark.rebuild.RepairSteps} has the requests of a
+ * rebuild by running brokers, which is called a repair. Not API.
+ */
+@NullMarked
+package io.tidemark.rebuild;
+
+import org.jspecify.annotations.NullMarked;

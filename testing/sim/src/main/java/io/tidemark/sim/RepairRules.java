@@ -1,0 +1,128 @@
+package io.tidemark.sim;
+
+import io.tidemark.coordination.Txn;
+import io.tidemark.coordination.TxnOp;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Restores backups of the coordination store, and checks the repairs that follow (C-09, C-10).
+ *
+ * <p>The oracle models one history of the metadata. Until a restored store is fenced, it therefore accepts no
+ * other write, unless a scenario allows that.
+ */
+final class RepairRules {
+    static final String REPAIRED = "metadata repaired by the brokers";
+
+    private final SimCluster cluster;
+    private final Oracle oracle;
+    private boolean isRolledBack;
+    private boolean isRestoring;
+    private int repairs;
+
+    /** Whether a scenario expects every broker to find the rollback by itself. */
+    boolean haveAllEvidence;
+
+    /** Whether a scenario lets a second history begin. The oracle then checks nothing any more. */
+    boolean isSplit;
+
+    RepairRules(SimCluster cluster, Oracle oracle) {
+        this.cluster = cluster;
+        this.oracle = oracle;
+    }
+
+    /** Returns whether the store was restored, and has not been repaired since. */
+    boolean isRolledBack() {
+        return isRolledBack;
+    }
+
+    int repairs() {
+        return repairs;
+    }
+
+    /** Ends the sessions of all brokers, as a long outage does. */
+    void endSessions() {
+        SimStore store = cluster.store();
+        oracle.logs().onSessionsEnded();
+        List.copyOf(store.entries().values())
+                .forEach(entry -> entry.ownerSessionId().ifPresent(store.faults()::expireSession));
+    }
+
+    void restore(StoreBackup backup) {
+        cluster.world().trace().line("the store is restored");
+        oracle.logs().onSessionsEnded();
+        isRolledBack = true;
+        isRestoring = true;
+        backup.restore(cluster);
+        isRestoring = false;
+    }
+
+    /** Returns whether a write would begin a second history, and must fail. */
+    boolean blocks(Txn txn) {
+        return isRolledBack
+                && !haveAllEvidence
+                && !isSplit
+                && cluster.store().state() == SimStore.State.OPEN
+                && txn.ops().stream()
+                        .noneMatch(op -> op.kind() == TxnOp.Kind.UPDATE
+                                && op.key().path().equals(SimStore.CLUSTER_ID));
+    }
+
+    void onRegistered(int broker) {
+        if (isRolledBack()) {
+            throw new SimViolation("C-09", "a broker registered with a restored store: broker=" + broker);
+        }
+    }
+
+    /** Called after each change of a store that is rolled back. */
+    void onChanged(SimStore store, SimStore.State before) {
+        if (isRestoring || before != SimStore.State.IMPORTING || store.state() != SimStore.State.OPEN) {
+            return;
+        }
+        repairs++;
+        if (isSplit) {
+            return;
+        }
+        isRolledBack = false;
+        cluster.world().trace().line("the store is repaired");
+        oracle.sometimes().reached(REPAIRED);
+        UUID loaded = oracle.admin().loadedId();
+        oracle.admin().reload(store.entries());
+        if (!Objects.equals(loaded, oracle.admin().loadedId())) {
+            throw new SimViolation("C-10", "a repair has dropped the topic under load");
+        }
+        oracle.models()
+                .values()
+                .forEach(model -> check(store, model, oracle.admin().stateOf(SimClient.TOPIC, model.partition)));
+    }
+
+    /** Even a repair that declares a loss must keep every record, if a member of the ISR was intact. */
+    private void check(SimStore store, PartitionModel model, SeenRecord next) {
+        cluster.world().trace().line("partition " + model.partition + ": " + next);
+        boolean wasComplete = !model.awaitsLoss();
+        SeenRecord before = Objects.requireNonNull(model.store(next));
+        if (next.leaderEpoch() <= before.leaderEpoch() || next.partitionEpoch() <= before.partitionEpoch()) {
+            throw new SimViolation("C-10", "a repair repeats epochs: before=[" + before + "], next=[" + next + "]");
+        }
+        for (SimBroker broker : cluster.brokers()) {
+            boolean isDiverged = store.entries().entrySet().stream()
+                    .anyMatch(entry -> entry.getKey().startsWith("/brokers/diverged/" + broker.id + "-"));
+            oracle.mirror(broker.id, model.partition).released |= isDiverged || !next.isHolder(broker.id);
+        }
+        if (wasComplete && intact(model, before).findAny().isPresent()) {
+            intact(model, next).forEach(mirror -> model.compare(mirror, model.committedEnd(), "C-10"));
+        }
+    }
+
+    private Stream<Mirror> intact(PartitionModel model, SeenRecord record) {
+        return record.isr().stream()
+                .filter(member -> {
+                    SeenBroker process = oracle.lastIncarnation(member.broker());
+                    return process != null && member.incarnation() >= process.intactSince();
+                })
+                .map(member -> oracle.mirror(member.broker(), model.partition))
+                .filter(mirror -> !mirror.lost && !mirror.mayLackUnflushed && !mirror.hasRotted);
+    }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.sim;
+
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.Key;
+import io.tidemark.metadata.StoreMarker;
+import io.tidemark.move.Store;
+import io.tidemark.rebuild.Plan;
+import io.tidemark.rebuild.RepairSteps;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Restores the store at a random moment, and acts as the operator if the brokers have a reason to need one (L-20). */
+final class RestoreFaults implements FaultFamily {
+    private static final long SECOND_NS = 1_000_000_000L;
+    private static final int PATIENCE_SECONDS = 30;
+
+    private final SimCluster cluster;
+    private final Nemesis nemesis;
+    private boolean isWatching;
+
+    RestoreFaults(SimCluster cluster, Nemesis nemesis) {
+        this.cluster = cluster;
+        this.nemesis = nemesis;
+    }
+
+    @Override
+    public boolean inject(Fault fault, SimBroker broker) {
+        StoreBackup backup = StoreBackup.of(cluster);
+        nemesis.later(fault.durationNs(), () -> restore(backup, fault));
+        return true;
+    }
+
+    /** Waits until the backup lacks a change. The store then returns at another moment for each broker. */
+    private void restore(StoreBackup backup, Fault fault) {
+        if (cluster.brokers().stream().noneMatch(backup::isOlderThan)) {
+            nemesis.later(fault.number() * SECOND_NS / 1000 + 1_000_000, () -> restore(backup, fault));
+            return;
+        }
+        for (SimBroker broker : cluster.brokers()) {
+            SimBroker.BrokerProcess process = broker.process();
+            if (process != null && !process.isPaused()) {
+                process.links.cut(cluster.stores(), true);
+                nemesis.later(SECOND_NS / 4 + cluster.world().random().nextLong(SECOND_NS), () -> {
+                    if (!process.isDead() && !process.isPaused()) {
+                        process.links.heal(cluster.stores());
+                    }
+                });
+            }
+        }
+        if (fault.number() % 2 == 0) {
+            cluster.oracle().repairs().endSessions();
+        }
+        cluster.oracle().repairs().restore(backup);
+        if (!isWatching) {
+            watch(0);
+        }
+    }
+
+    /** Counts the seconds for which all brokers have been running. */
+    private void watch(int seconds) {
+        isWatching = cluster.oracle().repairs().isRolledBack();
+        if (isWatching) {
+            boolean areAllUp = nemesis.isHealed() && cluster.brokers().stream().allMatch(SimBroker::isRunning);
+            if (seconds == PATIENCE_SECONDS) {
+                intervene();
+            }
+            cluster.world().scheduler().after(SECOND_NS, () -> watch(areAllUp ? seconds % PATIENCE_SECONDS + 1 : 0));
+        }
+    }
+
+    private void intervene() {
+        String reason = Objects.requireNonNull(cluster.broker(1).process()).observer.waitsFor;
+        cluster.world().trace().line("the operator reads: " + reason);
+        boolean hasDamage = nemesis.done().stream()
+                .anyMatch(kind -> kind.family() == Fault.Family.DISK
+                        || kind.family() == Fault.Family.DIRECTORY
+                        || kind.name().contains("POWER"));
+        // A tail may have been acknowledged, or a topic was being created or deleted.
+        boolean isDoubtful = reason.matches(".*(may be committed|has no log|has its log|two topics).*");
+        if (!hasDamage && !isDoubtful) {
+            throw new SimViolation("L-20", "the brokers do not repair the metadata: " + reason);
+        }
+        nemesis.reached("repair decided by the operator");
+        decide(cluster, Set.of());
+    }
+
+    /** Does what the command does: starts a repair, or consents to the one that waits. */
+    static void decide(SimCluster cluster, Set<Integer> lostBrokers) {
+        try (Coordination client = cluster.store().connect("operator", cluster.oracle()::failLater)) {
+            Store store = new Store(cluster.store().uri, client, Runnable::run, millis -> new CompletableFuture<>());
+            RepairSteps round = RepairSteps.current(store).join().orElse(null);
+            if (round == null) {
+                Optional<Entry> id = store.get(Key.of(SimStore.CLUSTER_ID)).join();
+                RepairSteps.begin(
+                                store, id, StoreMarker.ofRepair(id.orElseThrow().valueText(), 0))
+                        .join();
+                return;
+            }
+            Map<Integer, Integer> reports = round.reports().join();
+            Plan plan = round.plan(reports, lostBrokers, Set.of(), 0).join();
+            Scenario.demand(
+                    "L-20",
+                    plan.missing().isEmpty()
+                            && !(plan.risks().isEmpty() && plan.conflicts().isEmpty()),
+                    "only a risk stops a repair: missing=" + plan.missing());
+            Set<UUID> deleted = cluster.oracle()
+                    .admin()
+                    .deletedIds()
+                    .filter(id -> plan.conflicts().toString().contains(id))
+                    .map(UUID::fromString)
+                    .collect(Collectors.toSet());
+            round.commit(round.plan(reports, lostBrokers, deleted, 0).join(), progress -> {})
+                    .join();
+        }
+    }
+}

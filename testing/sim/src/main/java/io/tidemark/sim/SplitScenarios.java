@@ -1,0 +1,103 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Scenario.SECOND_NS;
+import static io.tidemark.sim.Scenario.demand;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.Acks;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.internal.SteppedClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * R39: a broker that has missed the changes after a backup starts alone on the restored store, and leads. These
+ * scenarios have a topic and checks of their own, because the oracle models only one history.
+ */
+final class SplitScenarios {
+    private static final String TOPIC = "split";
+
+    /** Both sides crash before they checkpoint a high watermark. */
+    void shouldAskBeforeItDropsRecordsOfTheSameEpoch() {
+        try (Scenario scenario = new Scenario(2, 2, 1)) {
+            SimBroker alone = split(scenario, Acks.ALL);
+            RestoreScenarios.awaitReason(scenario, alone, "2 records from offset 1 that may be committed");
+            RestoreFaults.decide(scenario.cluster, Set.of());
+            expectFirstSide(scenario);
+            demand("C-10", alone.logs().stream().anyMatch(name -> name.endsWith("-stray")), "the other side is kept");
+        }
+    }
+
+    /** Below min ISR, the second side commits nothing. */
+    void shouldPreferCommittedRecordsToALaterEpoch() {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            split(scenario, Acks.LEADER);
+            expectFirstSide(scenario);
+        }
+    }
+
+    /** Returns the broker of the second side. With acks ALL, the first side also writes in a new epoch. */
+    private static SimBroker split(Scenario scenario, Acks secondSide) {
+        SimCluster cluster = scenario.cluster;
+        int brokers = cluster.brokers().size();
+        scenario.await("created", scenario.client.client().createTopic(TOPIC, 1, brokers, brokers - 1, false)::isDone);
+        send(scenario, Acks.ALL, "both");
+        scenario.runFor(SECOND_NS);
+        StoreBackup backup = StoreBackup.of(cluster);
+        SimBroker leader = cluster.broker(
+                cluster.oracle().admin().stateOf(TOPIC, 0).leader().broker());
+        SimBroker alone = cluster.broker(leader.id % brokers + 1);
+        scenario.kill(alone);
+        if (secondSide == Acks.ALL) {
+            scenario.kill(leader);
+            scenario.awaitUnregistered(alone);
+            scenario.restart(leader);
+        }
+        send(scenario, Acks.ALL, "a", "b", "c");
+        scenario.runFor(SECOND_NS / 10);
+        cluster.brokers().forEach(SimBroker::kill);
+        cluster.oracle().repairs().isSplit = true;
+        RestoreScenarios.restoreRunningCluster(scenario, backup);
+        scenario.start(alone);
+        send(scenario, secondSide, "x", "y");
+        alone.kill();
+        cluster.brokers().stream().filter(broker -> broker != alone).forEach(scenario::start);
+        scenario.await("the fence", () -> cluster.store().state() == SimStore.State.IMPORTING);
+        scenario.start(alone);
+        return alone;
+    }
+
+    /** Uses a new client, because an old one would ignore epochs that it has seen before. */
+    private static void send(Scenario scenario, Acks acks, String... values) {
+        SteppedClient client = scenario.cluster.addClient().client();
+        scenario.await("metadata", () -> {
+            client.follow(TOPIC);
+            return client.partitions(TOPIC) != null;
+        });
+        Producer producer = client.producer(ProducerConfig.builder()
+                .acks(acks)
+                .idempotent(false)
+                .blockTimeout(Duration.ZERO)
+                .build());
+        for (String value : values) {
+            var sent = producer.send(TOPIC, null, value.getBytes(UTF_8));
+            scenario.await("the acknowledgement of " + value, () -> sent.isDone() && !sent.isCompletedExceptionally());
+        }
+    }
+
+    private static void expectFirstSide(Scenario scenario) {
+        scenario.runFor(10 * SECOND_NS);
+        for (SimBroker broker : scenario.cluster.brokers()) {
+            List<String> found = broker
+                    .replicas(scenario.cluster.oracle().admin().idOf(TOPIC))
+                    .stream()
+                    .flatMap(view -> view.log().read(0, 100).stream())
+                    .map(record -> new String(Objects.requireNonNull(record.value()), UTF_8))
+                    .toList();
+            demand("C-10", found.equals(List.of("both", "a", "b", "c")), "broker " + broker.id + " has " + found);
+        }
+    }
+}
