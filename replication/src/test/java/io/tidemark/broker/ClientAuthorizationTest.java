@@ -12,12 +12,14 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
+import io.tidemark.client.ResendOptions;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
@@ -375,5 +377,18 @@ class ClientAuthorizationTest {
         reload(rules, "alice write topic dead");
         Cluster.await("the dead letter", () -> listener.status().deadLetters() == 1);
         assertEquals(1, ListenerCase.read(trusted, "dead").size());
+    }
+
+    @Test
+    void shouldResendNothingWithoutTheRightToDelete() throws IOException {
+        start("alice read topic secret", "alice write topic orders");
+        DeadLetter letter = new DeadLetter("orders", 0, 0, 0, "g", 1, "failed");
+        trusted.producer()
+                .send(new ProducerRecord("secret", null, new byte[1]).withHeaders(letter.toHeaders()))
+                .join();
+
+        assertDenied("ADMIN, topic=secret", () -> alice.resendDeadLetters("secret", ResendOptions.ALL));
+        assertEquals(List.of(), ListenerCase.read(trusted, "orders"));
+        assertEquals(1, alice.resendDeadLetters("secret", new ResendOptions(null, true, 10)));
     }
 }

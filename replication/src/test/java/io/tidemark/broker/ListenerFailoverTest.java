@@ -35,6 +35,7 @@ class ListenerFailoverTest {
     private final List<CompletableFuture<RecordPosition>> sends = new ArrayList<>();
     private Client client;
     private Producer producer;
+    private int started;
 
     @TempDir
     Path root;
@@ -86,6 +87,7 @@ class ListenerFailoverTest {
         }
     }
 
+    /** Two of three workers handle batches. */
     private Process startWorker(String addresses, boolean isTransactional) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -96,7 +98,8 @@ class ListenerFailoverTest {
                         System.getProperty("java.class.path"),
                         ListenerWorkerMain.class.getName(),
                         addresses,
-                        Boolean.toString(isTransactional))
+                        Boolean.toString(isTransactional),
+                        started++ % 3 == 1 ? "1" : "20")
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
                         root.resolve("workers.log").toFile()))

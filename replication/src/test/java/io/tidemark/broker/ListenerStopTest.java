@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -222,5 +224,35 @@ class ListenerStopTest extends ListenerCase {
         assertInstanceOf(
                 ClientClosedException.class, listener.status().failures().get(0).error());
         assertThrows(ClientClosedException.class, () -> listen().start(this::handle));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldStayPausedThroughARebalanceAndARestart() {
+        AtomicReference<Listener> self = new AtomicReference<>();
+        send(0, "a", "b");
+        Listener listener = listen().autoStart(false).start(message -> {
+            self.get().pause();
+            handle(message);
+        });
+        self.set(listener);
+        assertEquals(ListenerStatus.State.CLOSED, listener.status().state());
+        listener.start();
+        listener.start();
+        assertEquals(1, client.listeners().size());
+        awaitCommitted(0, 1);
+        client.admin().addPartitions("in", 3);
+        await("the rebalance", () -> listener.status().partitions().size() == 3);
+        listener.stop();
+        assertEquals(List.of(), client.admin().describeConsumerGroup("g").members());
+        listener.start();
+        await("a waiting record", () -> new Series(client::metrics).value("listener.buffer.used.bytes") > 0);
+        assertTrue(listener.status().isPaused());
+        assertEquals(List.of("a"), handled);
+
+        listener.resume();
+        awaitHandled("a", "b");
+        listener.close();
+        assertThrows(ClientClosedException.class, listener::start);
     }
 }

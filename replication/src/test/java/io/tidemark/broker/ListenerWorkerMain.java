@@ -5,6 +5,8 @@ import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Listener;
+import io.tidemark.client.Message;
+import io.tidemark.client.MessageHandler;
 import io.tidemark.client.ProducerRecord;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,7 +20,7 @@ final class ListenerWorkerMain {
         return number % 97 == 0;
     }
 
-    /** Takes the brokers, and whether to use transactions. Copies each number from "in" to "out". */
+    /** Takes the brokers, whether to use transactions, and the batch size. Copies each number from "in" to "out". */
     public static void main(String[] args) throws IOException {
         try (Client client = Client.connect(
                 args[0], ClientConfig.builder().connectTimeout(DEADLINE).build())) {
@@ -27,7 +29,7 @@ final class ListenerWorkerMain {
                     .attempts(3, Duration.ofMillis(5))
                     .deadLetters("dead")
                     .consumer(config -> config.sessionTimeout(Duration.ofSeconds(6)));
-            (Boolean.parseBoolean(args[1]) ? builder.transactional() : builder).start(message -> {
+            MessageHandler<String> handler = message -> {
                 int number = Integer.parseInt(message.value());
                 message.send(new ProducerRecord(
                         "out",
@@ -37,7 +39,13 @@ final class ListenerWorkerMain {
                 if (isPoison(number) || (number % 41 == 0 && message.attempt() == 1)) {
                     throw new IllegalStateException("injected");
                 }
-            });
+            };
+            (Boolean.parseBoolean(args[1]) ? builder.transactional() : builder)
+                    .startBatches(Integer.parseInt(args[2]), messages -> {
+                        for (Message<String> message : messages) {
+                            handler.handle(message);
+                        }
+                    });
             System.in.transferTo(OutputStream.nullOutputStream());
         }
     }
