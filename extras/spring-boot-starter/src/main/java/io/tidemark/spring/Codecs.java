@@ -1,9 +1,13 @@
 package io.tidemark.spring;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.statemachine.StateMachine;
+import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -60,6 +64,27 @@ final class Codecs {
         }
         Type owner = ResolvableType.forClassWithGenerics(ValueCodec.class, type).getType();
         return json("the topic", type, new Argument(owner, ValueCodec.class, 0));
+    }
+
+    /** Like {@link #ofValues}, for a listener method. Its list in JSON may also be one object instead of an array. */
+    ValueCodec<?> ofParameter(ResolvableType type) {
+        @SuppressWarnings("unchecked") // A listener only decodes.
+        ValueCodec<Object> codec = (ValueCodec<Object>) ofValues(type);
+        if (type.resolve() != List.class || inheritedBean(type) != null) {
+            return codec;
+        }
+        return ValueCodec.of(codec::encode, bytes -> {
+            // This charset keeps every byte as it is.
+            String text = new String(bytes, ISO_8859_1).stripLeading();
+            try {
+                return codec.decode(text.startsWith("{") ? ("[" + text + "]").getBytes(ISO_8859_1) : bytes);
+            } catch (IOException | RuntimeException e) {
+                if (text.startsWith("[")) {
+                    throw e;
+                }
+                throw new IOException("the value is not a JSON array; for a list of records, set batch", e);
+            }
+        });
     }
 
     private <T> @Nullable ValueCodec<T> bean(ResolvableType type) {

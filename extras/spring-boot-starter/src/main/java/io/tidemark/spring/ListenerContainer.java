@@ -4,14 +4,19 @@ import io.tidemark.client.Client;
 import io.tidemark.client.Listener;
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.text.LogText;
 import java.lang.reflect.Method;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.TypeMismatchException;
+import org.springframework.beans.factory.BeanExpressionException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
@@ -23,49 +28,76 @@ import org.springframework.core.annotation.AnnotationUtils;
  * Creates the topics of beans, and runs the {@link TidemarkListener} methods. It starts after all beans exist, and
  * stops before any is destroyed.
  */
-final class ListenerContainer implements SmartLifecycle {
+final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     /** That of Spring Kafka's containers. */
     private static final int PHASE = Integer.MAX_VALUE - 100;
 
     private final ConfigurableListableBeanFactory beans;
     private final TopicBeans topics;
     private final Traces traces;
+    private final StraySends strays;
     private final ObjectProvider<Consumer<Listener.Builder<?>>> customizers;
-    private final List<Listener> listeners = new ArrayList<>();
+
+    /** Has its own lock, because a handler may use it while a stop waits for that handler. */
+    private final Map<String, Listener> listeners = new TreeMap<>();
+
     private volatile boolean isRunning;
 
     ListenerContainer(
             ConfigurableListableBeanFactory beans,
             TopicBeans topics,
             Traces traces,
+            StraySends strays,
             ObjectProvider<Consumer<Listener.Builder<?>>> customizers) {
         this.beans = beans;
         this.topics = topics;
         this.traces = traces;
+        this.strays = strays;
         this.customizers = customizers;
     }
 
     @Override
     public synchronized void start() {
         // Checks all methods first, so that none runs in an application that fails to start.
-        List<Supplier<Listener>> starts = new ArrayList<>();
+        Map<String, Supplier<Listener>> starts = new LinkedHashMap<>();
         for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
-            methodsOf(name).forEach((method, annotation) -> starts.add(prepare(name, method, annotation)));
+            methodsOf(name).forEach((method, annotation) -> prepare(name, method, annotation, starts));
         }
         if (beans.getBeanNamesForType(NewTopic.class).length > 0) {
             beans.getBeanProvider(Client.class).ifUnique(client -> topics.create(client, name -> true));
         }
         isRunning = true;
-        starts.forEach(start -> listeners.add(start.get()));
+        synchronized (listeners) {
+            listeners.clear();
+            starts.forEach((id, start) -> listeners.put(id, start.get()));
+        }
+    }
+
+    @Override
+    public Set<String> ids() {
+        synchronized (listeners) {
+            return Set.copyOf(listeners.keySet());
+        }
+    }
+
+    @Override
+    public Listener get(String id) {
+        synchronized (listeners) {
+            Listener listener = listeners.get(id);
+            if (listener == null) {
+                throw new IllegalArgumentException("no listener method has this id, or the application has not started:"
+                        + " id=" + LogText.escape(id) + ", ids=" + listeners.keySet());
+            }
+            return listener;
+        }
     }
 
     private Map<Method, TidemarkListener> methodsOf(String name) {
         try {
             Class<?> type =
                     ScopedProxyUtils.isScopedTarget(name) ? null : AutoProxyUtils.determineTargetClass(beans, name);
-            if (type == null
-                    || type.getName().startsWith("org.springframework.")
-                    || !AnnotationUtils.isCandidateClass(type, TidemarkListener.class)) {
+            if (type == null || !AnnotationUtils.isCandidateClass(type, TidemarkListener.class)) {
+
                 return Map.of();
             }
             return MethodIntrospector.selectMethods(type, (MethodIntrospector.MetadataLookup<TidemarkListener>)
@@ -76,19 +108,23 @@ final class ListenerContainer implements SmartLifecycle {
         }
     }
 
-    private Supplier<Listener> prepare(String name, Method method, TidemarkListener annotation) {
+    private void prepare(
+            String name, Method method, TidemarkListener annotation, Map<String, Supplier<Listener>> starts) {
         Client client = beans.getBeanProvider(Client.class).getIfUnique();
         try {
             if (client == null) {
                 throw new IllegalArgumentException("it needs a broker, or tidemark.client.bootstrap-servers");
             }
-            ListenerMethod handler = new ListenerMethod(beans, beans.getBean(name), method, annotation, traces);
+            ListenerMethod handler = new ListenerMethod(beans, beans.getBean(name), method, annotation, traces, strays);
             Listener.Builder<Object> builder = handler.builder(
                     client,
                     new Codecs(beans, beans.getBeanClassLoader()),
                     fresh -> customizers.orderedStream().forEach(customizer -> customizer.accept(fresh)));
-            return () -> builder.start(handler);
-        } catch (IllegalArgumentException e) {
+            String id = handler.id(name);
+            if (starts.put(id, () -> handler.start(builder)) != null) {
+                throw new IllegalArgumentException("another method has the same id: id=" + id);
+            }
+        } catch (IllegalArgumentException | BeanExpressionException | TypeMismatchException e) {
             throw new InvalidPropertiesException("invalid @TidemarkListener: method="
                     + method.getDeclaringClass().getName() + "." + method.getName() + "; " + e.getMessage());
         }
@@ -98,12 +134,12 @@ final class ListenerContainer implements SmartLifecycle {
     @Override
     public synchronized void stop() {
         Runner runner = new Runner("tidemark-stop-listener");
-        List<Thread> closing = listeners.stream()
+        List<Thread> closing = ids().stream()
+                .map(this::get)
                 .map(listener -> runner.newThread(listener::close))
                 .toList();
         closing.forEach(Thread::start);
         closing.forEach(Runner::join);
-        listeners.clear();
         isRunning = false;
     }
 

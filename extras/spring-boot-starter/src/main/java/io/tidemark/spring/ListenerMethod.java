@@ -4,19 +4,24 @@ import io.micrometer.observation.Observation;
 import io.tidemark.client.Client;
 import io.tidemark.client.Listener;
 import io.tidemark.client.Message;
-import io.tidemark.client.MessageHandler;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
@@ -25,31 +30,52 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
 /** A method with {@link TidemarkListener}, as the handler of a listener. Thread-safe. */
-final class ListenerMethod implements MessageHandler<Object> {
+final class ListenerMethod {
+    private static final int DEFAULT_BATCH = 500;
+
     private final ConfigurableListableBeanFactory beans;
     private final TidemarkListener annotation;
     private final Traces traces;
+    private final StraySends strays;
+    private final Method declared;
     private final Object bean;
     private final Method method;
     private final boolean takesMessage;
     private final ResolvableType valueType;
     private final String group;
 
+    /** Empty if the method takes one record. */
+    private final OptionalInt batch;
+
     ListenerMethod(
             ConfigurableListableBeanFactory beans,
             Object bean,
             Method declared,
             TidemarkListener annotation,
-            Traces traces) {
+            Traces traces,
+            StraySends strays) {
         this.beans = beans;
         this.annotation = annotation;
         this.traces = traces;
+        this.strays = strays;
+        this.declared = declared;
         this.bean = bean;
         check(declared);
         this.method = AopUtils.selectInvocableMethod(declared, bean.getClass());
         ReflectionUtils.makeAccessible(method);
         ResolvableType parameter = ResolvableType.forType(
                 GenericTypeResolver.resolveType(declared.getGenericParameterTypes()[0], AopUtils.getTargetClass(bean)));
+        String size = text(annotation.batch());
+        ResolvableType element = parameter.resolve() == List.class ? parameter.getGeneric(0) : null;
+        if (!size.isEmpty() && (element == null || !size.matches("[1-9][0-9]{0,4}|100000"))) {
+            throw new IllegalArgumentException("batch=" + size + ", allowed: 1 to 100000, with a List parameter");
+        }
+        if (element != null && (!size.isEmpty() || element.resolve() == Message.class)) {
+            this.batch = OptionalInt.of(size.isEmpty() ? DEFAULT_BATCH : Integer.parseInt(size));
+            parameter = element;
+        } else {
+            this.batch = OptionalInt.empty();
+        }
         this.takesMessage = parameter.resolve() == Message.class;
         this.valueType = takesMessage ? parameter.getGeneric(0) : parameter;
         this.group = text(annotation.group());
@@ -58,18 +84,33 @@ final class ListenerMethod implements MessageHandler<Object> {
     /** The listener would commit the offset of a method that only starts its work. */
     private static void check(Method declared) {
         Class<?> result = declared.getReturnType();
-        boolean isAsync = AnnotatedElementUtils.hasAnnotation(declared, Async.class)
-                || AnnotatedElementUtils.hasAnnotation(declared.getDeclaringClass(), Async.class);
         boolean isFuture = Future.class.isAssignableFrom(result) || CompletionStage.class.isAssignableFrom(result);
         if (declared.getParameterCount() != 1) {
-            throw new IllegalArgumentException("it must have one parameter: the value, or a Message of it");
-        } else if (!isFuture && (result != void.class || isAsync)) {
+            throw new IllegalArgumentException("it must have one parameter: a value, a Message, or a List of them");
+        } else if (!isFuture && (result != void.class || isAsync(declared))) {
             throw new IllegalArgumentException("it must finish its work and return void, or return a future");
         }
     }
 
+    static boolean isAsync(Method method) {
+        return AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class);
+    }
+
+    /** The default id of an overloaded method ends with the type of its parameter. */
+    String id(String beanName) {
+        String id = text(annotation.id());
+        Method[] overloads = ReflectionUtils.getUniqueDeclaredMethods(
+                AopUtils.getTargetClass(bean),
+                other -> other.getName().equals(declared.getName())
+                        && !other.isBridge()
+                        && AnnotatedElementUtils.hasAnnotation(other, TidemarkListener.class));
+        String suffix = overloads.length > 1 ? "(" + declared.getParameterTypes()[0].getTypeName() + ")" : "";
+        return id.isEmpty() ? beanName + "." + declared.getName() + suffix : id;
+    }
+
     private String text(String value) {
-        String resolved = Objects.requireNonNullElse(beans.resolveEmbeddedValue(value), "");
+        String resolved = Objects.requireNonNullElse(new EmbeddedValueResolver(beans).resolveStringValue(value), "");
         if (resolved.contains("${")) {
             throw new IllegalArgumentException("a placeholder has no value: " + resolved);
         }
@@ -87,32 +128,56 @@ final class ListenerMethod implements MessageHandler<Object> {
     @SuppressWarnings("unchecked") // A value of another type fails the attempt.
     Listener.Builder<Object> builder(Client client, Codecs codecs, Consumer<Listener.Builder<?>> defaults) {
         String name = text(annotation.topic());
-        ValueCodec<?> codec = Objects.requireNonNullElseGet(codecs.ofTopic(name), () -> codecs.ofValues(valueType));
+        ValueCodec<?> codec = Objects.requireNonNullElseGet(codecs.ofTopic(name), () -> codecs.ofParameter(valueType));
         Listener.Builder<Object> builder = client.listen(Topic.of(name, (ValueCodec<Object>) codec), group);
-        defaults.accept(builder);
+        defaults.accept(builder.temporaryIf(TemporaryErrors::includes));
         ifSet(annotation.workers(), value -> builder.workers(Integer.parseInt(value)));
-        String attempts = text(annotation.attempts());
-        String backoff = text(annotation.backoff());
-        if (!attempts.isEmpty() || !backoff.isEmpty()) {
-            builder.attempts(
-                    attempts.isEmpty() ? Listener.Builder.DEFAULT_ATTEMPTS : Integer.parseInt(attempts),
-                    backoff.isEmpty() ? Listener.Builder.DEFAULT_BACKOFF : DurationStyle.detectAndParse(backoff));
-        }
+        ifSet(annotation.attempts(), value -> builder.attempts(Integer.parseInt(value)));
+        ifSet(annotation.backoff(), value -> builder.backoff(DurationStyle.detectAndParse(value)));
+        ifSet(
+                annotation.autoStart(),
+                value -> builder.autoStart(
+                        Boolean.TRUE.equals(beans.getTypeConverter().convertIfNecessary(value, Boolean.class))));
+        // The rule that is added last decides.
+        List<Class<? extends Throwable>> temporary = List.of(annotation.temporaryErrors());
+        Stream.of(annotation.finalErrors()).forEach(builder::finalError);
+        temporary.forEach(builder::temporaryError);
+        Stream.of(annotation.finalErrors())
+                .filter(type -> temporary.stream().anyMatch(wider -> wider.isAssignableFrom(type)))
+                .forEach(builder::finalError);
         ifSet(annotation.deadLetters(), builder::deadLetters);
         ifSet(annotation.executor(), value -> builder.executor(beans.getBean(value, Executor.class)));
         ifSet(annotation.stopTimeout(), value -> builder.stopTimeout(DurationStyle.detectAndParse(value)));
         return annotation.transactional() ? builder.transactional() : builder;
     }
 
-    @Override
-    public void handle(Message<Object> message) throws Exception {
-        Observation observation = traces.ofHandler(group, message.record());
-        observation.observeChecked((Observation.CheckedRunnable<Exception>) () -> invoke(message));
+    Listener start(Listener.Builder<Object> builder) {
+        return batch.isPresent()
+                ? builder.startBatches(batch.getAsInt(), this::handle)
+                : builder.start(message -> handle(List.of(message)));
     }
 
-    private void invoke(Message<Object> message) throws Exception {
-        try (Delivery delivery = Delivery.begin(message)) {
-            Object result = method.invoke(bean, takesMessage ? message : message.value());
+    private void handle(List<Message<Object>> messages) throws Exception {
+        Observation observation = traces.ofHandler(group, messages.get(0).record());
+        observation.observeChecked((Observation.CheckedRunnable<Exception>) () -> invoke(messages));
+    }
+
+    private @Nullable Object argument(Message<Object> message) {
+        Object value = message.value();
+        if (takesMessage) {
+            return message;
+        }
+        // The codec of a Topic bean may decode one element of the list that the method takes.
+        return valueType.resolve() == List.class && value != null && !(value instanceof List)
+                ? new ArrayList<>(List.of(value))
+                : value;
+    }
+
+    private void invoke(List<Message<Object>> messages) throws Exception {
+        List<@Nullable Object> arguments = new ArrayList<>(messages.size());
+        messages.forEach(message -> arguments.add(argument(message)));
+        try (Delivery delivery = Delivery.begin(messages.get(0), declared, strays)) {
+            Object result = method.invoke(bean, batch.isPresent() ? arguments : arguments.get(0));
             if (result instanceof Future<?> future) {
                 future.get();
             } else if (result instanceof CompletionStage<?> stage) {

@@ -12,8 +12,8 @@ import org.springframework.aot.hint.annotation.Reflective;
  * is null for a tombstone, or a {@link io.tidemark.client.Message} of it. It returns nothing, or a future that the
  * listener waits for.
  *
- * <p>Each text may contain <code>${...}</code> placeholders. An empty one selects the default of {@link
- * io.tidemark.client.Listener.Builder}, which also explains the settings.
+ * <p>Each text may contain <code>${...}</code> placeholders and <code>#{...}</code> expressions. An empty one selects
+ * the default of {@link io.tidemark.client.Listener.Builder}, which also explains the settings.
  */
 @Documented
 @Reflective
@@ -46,4 +46,22 @@ public @interface TidemarkListener {
 
     /** How long a shutdown or a rebalance waits for the method, such as {@code 1m}. */
     String stopTimeout() default "";
+
+    /** The name for {@link ListenerRegistry}. By default it is the bean's name, a dot and the method's name. */
+    String id() default "";
+
+    /** With {@code false}, the listener is stopped until the application starts it through {@link ListenerRegistry}. */
+    String autoStart() default "";
+
+    /**
+     * The most records in one call of a method that takes a {@code List} of values or messages. For messages, the
+     * default is 500. Without this setting, a list of values is the value of one record.
+     */
+    String batch() default "";
+
+    /** Errors that never make a dead letter, in addition to Spring's transient and connection exceptions. */
+    Class<? extends Throwable>[] temporaryErrors() default {};
+
+    /** Errors that skip the remaining attempts. Each overrides {@link #temporaryErrors} only if it extends one. */
+    Class<? extends Throwable>[] finalErrors() default {};
 }

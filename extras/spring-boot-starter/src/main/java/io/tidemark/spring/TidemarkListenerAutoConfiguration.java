@@ -20,6 +20,8 @@ import org.springframework.util.function.SingletonSupplier;
 @Conditional(Conditions.Enabled.class)
 @Import(BeanNames.class)
 public final class TidemarkListenerAutoConfiguration {
+    private final StraySends strays = new StraySends();
+
     TidemarkListenerAutoConfiguration() {}
 
     @Bean(BeanNames.PREFIX + "tidemarkTraces")
@@ -38,7 +40,7 @@ public final class TidemarkListenerAutoConfiguration {
     @ConditionalOnMissingBean(name = BeanNames.PREFIX + "tidemarkTemplate")
     TidemarkTemplate tidemarkTemplate(
             Client client, ConfigurableListableBeanFactory beans, TopicBeans topics, Traces traces) {
-        return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces);
+        return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces, strays);
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkListeners")
@@ -48,6 +50,6 @@ public final class TidemarkListenerAutoConfiguration {
             TopicBeans topics,
             Traces traces,
             ObjectProvider<Consumer<Listener.Builder<?>>> customizers) {
-        return new ListenerContainer(beans, topics, traces, customizers);
+        return new ListenerContainer(beans, topics, traces, strays, customizers);
     }
 }

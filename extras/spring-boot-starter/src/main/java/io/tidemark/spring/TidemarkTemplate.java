@@ -29,7 +29,8 @@ import org.springframework.core.ResolvableType;
  *
  * <p>If a {@link TidemarkListener} method sends on its own thread, its offset is committed only after these records are
  * stored. In a transactional listener, they are stored with the offset after the method has returned. Their futures
- * then complete at once, with {@link RecordPosition#NO_OFFSET}.
+ * then complete at once, with {@link RecordPosition#NO_OFFSET}. On other threads, such a listener must send through its
+ * {@link io.tidemark.client.Message}.
  */
 public final class TidemarkTemplate implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TidemarkTemplate.class);
@@ -42,16 +43,18 @@ public final class TidemarkTemplate implements AutoCloseable {
     private final Codecs codecs;
     private final TopicBeans topicBeans;
     private final Traces traces;
+    private final StraySends strays;
     private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
     private final Map<Class<?>, ValueCodec<?>> classCodecs = new ConcurrentHashMap<>();
     private final AtomicLong warnAtNs = new AtomicLong(System.nanoTime());
     private volatile @Nullable Producer producer;
 
-    TidemarkTemplate(Client client, Codecs codecs, TopicBeans topicBeans, Traces traces) {
+    TidemarkTemplate(Client client, Codecs codecs, TopicBeans topicBeans, Traces traces, StraySends strays) {
         this.client = client;
         this.codecs = codecs;
         this.topicBeans = topicBeans;
         this.traces = traces;
+        this.strays = strays;
     }
 
     /**
@@ -79,7 +82,7 @@ public final class TidemarkTemplate implements AutoCloseable {
         Observation observation = traces.startSend(record.topic(), headers);
         CompletableFuture<RecordPosition> result;
         try {
-            result = Delivery.send(headers.isEmpty() ? record : record.withHeaders(headers), this::producer);
+            result = Delivery.send(headers.isEmpty() ? record : record.withHeaders(headers), this::producer, strays);
         } catch (RuntimeException e) {
             observation.error(e).stop();
             throw e;

@@ -3,11 +3,17 @@ package io.tidemark.spring;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.image.TopicConfig;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.text.LogText;
+import io.tidemark.text.Unit;
 import io.tidemark.wire.ErrorCode;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -61,6 +67,15 @@ final class TopicBeans implements AutoCloseable {
             // Looks first, so that the application needs the right to create a topic only if it is missing.
             if (!client.admin().listTopics().contains(topic.name())) {
                 client.admin().createTopic(topic);
+            } else {
+                List<String> differences = differences(topic, client.admin().describeTopic(topic.name()));
+                if (!differences.isEmpty()) {
+                    LOG.warn(
+                            "a NewTopic bean differs from its existing topic, which stays as it is: topic={}, {};"
+                                    + " change the bean, or the topic with 'tidemark topic'",
+                            topic.name(),
+                            LogText.escape(String.join(", ", differences)));
+                }
             }
         } catch (ClientClosedException closing) {
             return true;
@@ -73,6 +88,44 @@ final class TopicBeans implements AutoCloseable {
             }
         }
         return true;
+    }
+
+    /** Compares only what the bean sets. */
+    static List<String> differences(NewTopic bean, TopicDescription topic) {
+        List<String> found = new ArrayList<>();
+        PartitionDescription first = topic.partitions().get(0);
+        bean.partitions()
+                .ifPresent(count ->
+                        compare(found, "partitions", count, topic.partitions().size()));
+        bean.replicationFactor().ifPresent(count -> compare(found, "replicas", count, topic.replicationFactor()));
+        bean.minIsr().ifPresent(count -> compare(found, "minIsr", count, first.minIsr()));
+        if (bean.durability() == NewTopic.Durability.FSYNCED) {
+            compare(found, "durability", bean.durability(), first.durability());
+        }
+        bean.settings()
+                .forEach((key, value) -> compare(
+                        found,
+                        key,
+                        inEffect(key, value),
+                        inEffect(key, topic.settings().getOrDefault(key, ""))));
+        return found;
+    }
+
+    /** Gives the different spellings of a value the same text. */
+    private static String inEffect(String key, String value) {
+        try {
+            return new TopicConfig(Map.of(key, value.isEmpty() ? "" : Unit.toPlain(key, value)))
+                    .toMap()
+                    .getOrDefault(key, "default");
+        } catch (IllegalArgumentException invalid) {
+            return value;
+        }
+    }
+
+    private static void compare(List<String> found, String name, Object wanted, Object actual) {
+        if (!wanted.equals(actual)) {
+            found.add(name + "=" + actual + " (bean: " + wanted + ")");
+        }
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.tidemark.spring;
 
 import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.observation.Observation;
@@ -10,18 +11,24 @@ import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
 import io.tidemark.client.Client;
+import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Message;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Topic;
+import io.tidemark.client.TopicDescription;
 import io.tidemark.client.ValueCodec;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -123,6 +130,75 @@ final class TidemarkListenerAutoConfigurationTest {
     static class Unresolved {
         @TidemarkListener(topic = "orders", group = "${missing}")
         void on(Order order) {}
+    }
+
+    static class Batches extends Orders {
+        final AtomicInteger outages = new AtomicInteger(3);
+
+        @Bean
+        static Consumer<Listener.Builder<?>> defaults() {
+            return builder -> builder.attempts(2);
+        }
+
+        @TidemarkListener(
+                id = "store",
+                topic = "orders",
+                group = "#{'a' + 1}",
+                batch = "2",
+                deadLetters = "receipts",
+                backoff = "1ms",
+                autoStart = "false",
+                finalErrors = ArithmeticException.class)
+        void on(List<Order> orders) {
+            switch (orders.get(0).id()) {
+                case "final" -> throw new ArithmeticException();
+                case "bad" -> throw new IllegalStateException(new SQLException("duplicate", "23505"));
+                case "late" -> {
+                    if (outages.getAndDecrement() > 0) {
+                        throw new IllegalStateException(new SQLException("shutting down", "57P01"));
+                    }
+                }
+                default -> seen.add(orders.size());
+            }
+        }
+
+        @TidemarkListener(topic = "receipts", group = "dead")
+        void onDead(List<Message<Order>> letters) {
+            letters.forEach(letter -> seen.add(letter.value().id()
+                    + DeadLetter.of(letter.record()).orElseThrow().attempts()));
+        }
+    }
+
+    static class Threads extends Orders {
+        private final TidemarkTemplate template;
+
+        Threads(TidemarkTemplate template) {
+            this.template = template;
+        }
+
+        @TidemarkListener(topic = "orders", group = "relay", backoff = "1ms", transactional = true)
+        void relay(Message<String> message) {
+            Runnable send = switch (message.attempt()) {
+                case 1 -> () -> template.send("receipts", null, "lambda").join();
+                case 2 ->
+                    new Runnable() {
+                        @Override
+                        public void run() {
+                            template.send("receipts", null, "anonymous").join();
+                        }
+                    };
+                default -> () -> message.send(Topic.of("receipts", ValueCodec.utf8()), null, "message");
+            };
+            CompletableFuture.runAsync(send).exceptionally(ignored -> null).join();
+        }
+
+        @TidemarkListener(topic = "receipts", group = "mail")
+        void on(String receipt) {
+            seen.add(receipt);
+        }
+
+        @TidemarkListener(topic = "receipts", group = "archive")
+        void on(byte[] receipt) {}
     }
 
     private ApplicationContextRunner with(Class<?>... beans) {
@@ -228,6 +304,63 @@ final class TidemarkListenerAutoConfigurationTest {
         assertStartFails(with(Detached.class), "Detached.on; it must finish its work");
         assertStartFails(with(Unresolved.class), "a placeholder has no value");
         assertStartFails(with(OwnCodec.class).withPropertyValues("tidemark.broker-enabled=false"), "needs a broker");
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldStartABatchMethodByNameAndClassifyItsErrors() {
+        with(Batches.class).run(context -> {
+            TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
+            Stream.of("a", "b", "late", "final", "bad")
+                    .forEach(id ->
+                            template.send("orders", null, new Order(id, 1)).join());
+            context.stop();
+            context.start();
+            ListenerRegistry registry = context.getBean(ListenerRegistry.class);
+            assertThrows(IllegalArgumentException.class, () -> registry.get("missing"));
+            assertEquals(
+                    ListenerStatus.State.CLOSED, registry.get("store").status().state());
+            assertEquals("a1", registry.get("store").status().group());
+
+            registry.get("store").start();
+            awaitSeen(context, 2, "final1", "bad2");
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldFailATransactionalAttemptThatSendsThroughTheTemplateOnAnotherThread() {
+        with(Threads.class).run(context -> {
+            context.getBean(TidemarkTemplate.class).send("orders", null, "a").join();
+            awaitSeen(context, "message");
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldReadAnObjectAsAListOfOneAndCompareTopicBeans() {
+        with(Billing.class).run(context -> {
+            context.getBean(TidemarkTemplate.class)
+                    .send("orders", null, new Order("\u00e4", 1))
+                    .join();
+            awaitSeen(context, new Order("\u00e4", 1));
+
+            Client client = context.getBean(Client.class);
+            NewTopic.Builder bean = NewTopic.builder("t")
+                    .partitions(1)
+                    .setting("retention.ms", "1h")
+                    .setting("cleanup.policy", "delete,compact")
+                    .setting("min.insync.replicas", "1")
+                    .setting("compression.type", "producer")
+                    .setting("unclean.leader.election.enable", "false");
+            client.admin().createTopic(bean.build());
+            TopicDescription topic = client.admin().describeTopic("t");
+            assertEquals(List.of(), TopicBeans.differences(bean.build(), topic));
+            assertEquals(
+                    List.of("partitions=1 (bean: 2)", "retention.ms=3600000 (bean: 5)"),
+                    TopicBeans.differences(
+                            bean.partitions(2).setting("retention.ms", "5").build(), topic));
+        });
     }
 
     private static void assertStartFails(ApplicationContextRunner runner, String text) {
