@@ -15,11 +15,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
@@ -29,6 +31,7 @@ import org.springframework.beans.factory.ObjectProvider;
  */
 final class HealthCheck {
     private static final long REPLY_WAIT_MS = 2000;
+    private static final int CAUSES_MAX = 32;
     private static final List<String> WORST_FIRST = List.of("DOWN", "OUT_OF_SERVICE", "UNKNOWN", "UP");
 
     /** A status code of Actuator, and its details. */
@@ -72,6 +75,7 @@ final class HealthCheck {
             details.put("topic", listener.topic());
             details.put("group", listener.group());
             details.put("state", listener.state().name());
+            details.put("paused", listener.isPaused());
             details.put("partitions", listener.partitions().size());
             details.put(
                     "failures",
@@ -90,6 +94,10 @@ final class HealthCheck {
         details.put("attempts", failure.attempts());
         details.put("stuck", failure.isStuck());
         details.put("error", LogText.escape(failure.error()));
+        Stream.iterate(failure.error().getCause(), Objects::nonNull, Throwable::getCause)
+                .limit(CAUSES_MAX)
+                .reduce((outer, inner) -> inner)
+                .ifPresent(root -> details.put("cause", LogText.escape(root)));
         return details;
     }
 
