@@ -257,6 +257,7 @@ public final class PostgresCoordination implements Coordination, SharedDatabase 
             session.isOrphaned = true;
             session.expired();
         }
+        sessionThread.unclosed.clear();
         callThread.failQueued(cause);
     }
 
@@ -335,6 +336,9 @@ public final class PostgresCoordination implements Coordination, SharedDatabase 
         }
 
         private void released(@Nullable CoordinationException failure) {
+            if (failure != null && !isOrphaned) {
+                sessionThread.unclosed.add(id());
+            }
             completeRelease(failure);
             removeSession(this);
         }

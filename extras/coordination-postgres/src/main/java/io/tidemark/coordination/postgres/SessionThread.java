@@ -6,8 +6,11 @@ import io.tidemark.coordination.Session;
 import io.tidemark.coordination.spi.RemoteSession;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -32,6 +35,10 @@ final class SessionThread extends LinkThread {
     private final CoordinationConfig config;
     private final SilentSessions silent = new SilentSessions();
     private final CountDownLatch firstLook = new CountDownLatch(1);
+
+    /** This client's sessions that it could not close. Their keys would delay an election for another TTL. */
+    final Set<Long> unclosed = ConcurrentHashMap.newKeySet();
+
     private boolean hasFailed;
     private String reported = "";
 
@@ -124,7 +131,9 @@ final class SessionThread extends LinkThread {
 
     private void poll() {
         Store.Sessions found = store.sessions(link);
-        List<Operation> reports = silent.observe(found.server, found.rows, nowNs());
+        List<Operation> reports = new ArrayList<>(silent.observe(found.server, found.rows, nowNs()));
+        unclosed.removeIf(id -> found.rows.stream().noneMatch(row -> row.id() == id));
+        unclosed.forEach(id -> reports.add(Operation.close(id)));
         callThread.announce(found.revision);
         if (found.rows.stream().noneMatch(SilentSessions.Row::isOverdue)) {
             endFirstLook();

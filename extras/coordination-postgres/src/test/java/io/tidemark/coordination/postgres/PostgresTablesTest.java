@@ -226,6 +226,24 @@ class PostgresTablesTest {
     }
 
     @Test
+    void shouldCloseASessionOnceTheOutageIsOver() {
+        try (TcpProxy proxy = TcpProxy.to(server.port());
+                Clients proxied = new Clients()) {
+            WatchView view = watch(clients.open(server.uri("unclosed")));
+            Coordination client = proxied.open(
+                    LocalPostgres.uri("unclosed", Stream.of(proxy.port())),
+                    CoordinationConfig.builder().operationTimeout(TTL));
+            Session session = owning(client, "/a", Duration.ofMinutes(10));
+            awaitKeys(view, "/a");
+            proxy.cut();
+            Await.failure(CoordinationException.class, session.closeAsync());
+            proxy.heal();
+
+            awaitKeys(view);
+        }
+    }
+
+    @Test
     void shouldNotRecreateTablesThatARestoreHasDropped() {
         Coordination client = clients.open(server.uri("c") + "&schema=dropped");
         createKey(client, "/a", "");
