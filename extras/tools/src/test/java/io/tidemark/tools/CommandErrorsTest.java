@@ -81,6 +81,12 @@ class CommandErrorsTest {
     }
 
     @Test
+    void shouldNotQuoteThePasswordOfAConnectionString() {
+        CommandRun run = CommandRun.of("coordination", "check", "host=127.0.0.1", "password=hush");
+        assertTrue(run.exitCode() == 2 && !run.err().contains("hush"), run.describe());
+    }
+
+    @Test
     void shouldListAllProblemsOfTheDemo() {
         assertUsage(
                 "tidemark demo: --brokers must be between 1 and 9: brokers=0; --records must be "

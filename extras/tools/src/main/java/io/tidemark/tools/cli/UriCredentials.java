@@ -14,11 +14,11 @@ final class UriCredentials {
     private static final Pattern SCHEME = Pattern.compile("[A-Za-z0-9+.-]{2}:/+");
 
     private static final Pattern CREDENTIALS =
-            Pattern.compile("(?i)@|%40|[?&;][^=&]*(secret|password|token|signature|key|credential)[^=&]*=");
+            Pattern.compile("(?i)@|%40|password=|[?&;][^=&]*(secret|password|token|signature|key|credential)[^=&]*=");
 
     private UriCredentials() {}
 
-    /** Replaces all but the scheme of each argument that is a URI with credentials. */
+    /** Replaces all but the scheme of each argument that is a URI or a connection string with credentials. */
     static String hide(String text, List<String> args) {
         String result = text;
         // One argument may be a part of another.
@@ -38,6 +38,6 @@ final class UriCredentials {
 
     private static String afterScheme(String arg) {
         Matcher scheme = SCHEME.matcher(arg);
-        return scheme.find() ? arg.substring(scheme.end()) : "";
+        return scheme.find() ? arg.substring(scheme.end()) : arg.contains("password=") ? arg : "";
     }
 }
