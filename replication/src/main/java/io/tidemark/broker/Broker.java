@@ -54,6 +54,7 @@ public final class Broker implements AutoCloseable {
     private final BrokerLifecycle lifecycle;
     private final int port;
     private final EmbeddedClients clients;
+    private final DatabaseRisks database;
     private final BrokerMonitor monitor;
     private final ClusterSampler sampler;
     private final Object closeLock = new Object();
@@ -73,8 +74,14 @@ public final class Broker implements AutoCloseable {
                 SystemDependencies.nanoClock(),
                 SystemDependencies.epochClock());
         this.port = port;
-        this.clients =
-                new EmbeddedClients(config, port, lifecycle.lanes(), lifecycle.security(), lifecycle::requireCluster);
+        this.database = new DatabaseRisks(lifecycle.moves().agents());
+        this.clients = new EmbeddedClients(
+                config,
+                port,
+                lifecycle.lanes(),
+                lifecycle.security(),
+                lifecycle::requireCluster,
+                database::waitsForPool);
     }
 
     /**
@@ -156,6 +163,7 @@ public final class Broker implements AutoCloseable {
                     .map(BrokerRegistration::host)
                     .toList();
             DefaultHost.warning(config, hosts).ifPresent(LOG::warn);
+            broker.database.warning(config).ifPresent(LOG::warn);
             return broker;
         } catch (RuntimeException | Error thrown) {
             BrokerStartException failed = thrown instanceof BrokerStartException explained

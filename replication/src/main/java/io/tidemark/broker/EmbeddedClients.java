@@ -14,6 +14,7 @@ import io.tidemark.transport.TransportFactory;
 import io.tidemark.transport.local.LocalTransport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens a broker's in-process clients and closes them before the broker stops. Thread-safe. */
@@ -23,11 +24,18 @@ final class EmbeddedClients {
     private final List<LaneProxy> proxies;
     private final TransportFactory brokerNetwork;
     private final Runnable requireCluster;
+    private final BooleanSupplier waitsForPool;
     private final List<TidemarkClient> clients = new ArrayList<>();
     private boolean closed;
 
     EmbeddedClients(
-            BrokerConfig broker, int port, List<LaneAgent> lanes, BrokerSecurity security, Runnable requireCluster) {
+            BrokerConfig broker,
+            int port,
+            List<LaneAgent> lanes,
+            BrokerSecurity security,
+            Runnable requireCluster,
+            BooleanSupplier waitsForPool) {
+        this.waitsForPool = waitsForPool;
         this.requireCluster = requireCluster;
         this.broker = broker;
         this.port = port;
@@ -54,6 +62,7 @@ final class EmbeddedClients {
                 network.open(name), broker.advertisedHost(), port, proxies, principal, requireCluster);
         TidemarkClient client =
                 TidemarkClient.embedded(broker.advertisedHost(), port, withIdleYield(config), transports);
+        client.watchPool(waitsForPool);
         clients.add(client);
         return client;
     }

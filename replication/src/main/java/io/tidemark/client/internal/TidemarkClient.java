@@ -41,6 +41,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.slf4j.Logger;
@@ -208,6 +209,11 @@ public final class TidemarkClient implements Client {
     @Override
     public void onFailure(java.util.function.Consumer<ClientClosedException> listener) {
         agent.onFailure(Objects.requireNonNull(listener, "listener"));
+    }
+
+    /** Makes waiting sends fail early while the condition holds; see {@link ClientAgent#brokerWaitsForPool}. */
+    public void watchPool(BooleanSupplier brokerWaitsForPool) {
+        agent.watchPool(brokerWaitsForPool);
     }
 
     ClientAgent agent() {

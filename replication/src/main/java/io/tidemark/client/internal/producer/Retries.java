@@ -14,6 +14,12 @@ import io.tidemark.wire.ErrorCode;
 
 /** How long a batch waits before it is sent again, and how it fails when it may not be. Client thread only. */
 final class Retries {
+    static final String POOL_IS_BUSY =
+            "the broker needs a connection of the application's pool; release yours before you send again";
+
+    /** How long a send may wait meanwhile. Sends that need no coordination complete sooner. */
+    private static final long BUSY_POOL_TIMEOUT_NS = 250_000_000L;
+
     private static final long RETRY_PAUSE_NS = 20_000_000L;
     /** Long enough for a metadata refresh, so that limited retries are not spent on the former leader. */
     private static final long LIMITED_RETRY_PAUSE_NS = 100_000_000L;
@@ -37,6 +43,12 @@ final class Retries {
             return isLimited ? LIMITED_RETRY_PAUSE_NS : RETRY_PAUSE_NS;
         }
         return Math.max(RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.createdNs()) / AGE_PER_PAUSE));
+    }
+
+    /** Returns how long before its deadline a batch fails while the broker waits for the application's pool. */
+    static long earlyForPoolNs(ProducerConfig config) {
+        final long allowedNs = Deadlines.durationNs(config.linger()) + BUSY_POOL_TIMEOUT_NS;
+        return Math.max(0, Deadlines.durationNs(config.deliveryTimeout()) - allowedNs);
     }
 
     /** Returns the failure of a batch that has reached {@code limit}. */

@@ -434,17 +434,24 @@ final class Sender {
             // The topic may have been recreated.
             metadata.refresh();
         }
+        final long earlyNs = agent.brokerWaitsForPool() ? Retries.earlyForPoolNs(config) : 0;
         do {
             for (ProducerBatch batch : queue.window()) {
-                final boolean isOver = Deadlines.passed(nowNs, batch.deadlineNs())
+                final boolean isOver = Deadlines.passed(nowNs + earlyNs, batch.deadlineNs())
                         || (isGone && batch.state() == ProducerBatch.State.TO_SEND);
                 if (batch.state() != ProducerBatch.State.DONE && isOver) {
-                    failUndelivered(queue, batch, "no reply in time", "deliveryTimeout=" + config.deliveryTimeout());
+                    failUndelivered(
+                            queue,
+                            batch,
+                            earlyNs > 0 ? Retries.POOL_IS_BUSY : "no reply in time",
+                            "deliveryTimeout=" + config.deliveryTimeout());
                 }
             }
             work += complete(queue);
             // Later batches expire later, so those in the window keep the ones behind it waiting.
-            expired = queue.window().size() < PartitionQueue.WINDOW_MAX ? queue.takeExpired(nowNs, isGone) : null;
+            expired = queue.window().size() < PartitionQueue.WINDOW_MAX
+                    ? queue.takeExpired(nowNs + earlyNs, isGone)
+                    : null;
             if (expired != null) {
                 queue.window().addLast(expired);
             }
