@@ -23,11 +23,13 @@ final class OutageScenarios {
         scenario.isolate(leader);
         scenario.commit(3);
         scenario.awaitIsrSize(1);
-        cutAll(scenario);
+        scenario.cluster.brokers().forEach(scenario::cutFromCoordination);
+        // R10b would stop an isolated leader anyway.
+        scenario.heal(leader);
+        scenario.runFor(10 * SECOND_NS);
         Sent sent = scenario.send(1)[0];
         scenario.runFor(10 * SECOND_NS);
         Scenario.demand("K-06", sent.outcome == Outcome.PENDING, "a leader without a session waits: " + sent);
-        scenario.heal(leader);
         healAll(scenario);
         scenario.await("an acknowledgement", () -> sent.outcome == Outcome.OK);
     }
