@@ -28,7 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class BoundedMemoryTest {
     private static final int FACTOR = Integer.getInteger("tidemark.memory.factor", 1);
-    private static final String LOADS = System.getProperty("tidemark.memory.loads", ".*");
+    /** Four loads exist for both ports. Without {@code --long}, each of them runs on one. */
+    private static final String SAMPLE = "(?!(connections|replies)-kafka|(requests|reads)-native).*";
+
+    private static final String LOADS =
+            System.getProperty("tidemark.memory.loads", Boolean.getBoolean("tidemark.long") ? ".*" : SAMPLE);
     private static final Duration TIMEOUT = Duration.ofMinutes(9);
 
     /** The processor count gives every machine the same collector and one lane. */
