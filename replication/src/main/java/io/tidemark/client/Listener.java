@@ -36,6 +36,11 @@ public interface Listener extends AutoCloseable {
         throw Unimplemented.method(Listener.class, "resume", this);
     }
 
+    /** Returns whether the listener is paused. A pause does not change its {@link #status}. */
+    default boolean isPaused() {
+        return false;
+    }
+
     /** Like {@link #close}, but {@link #start} can follow. */
     default void stop() {
         throw Unimplemented.method(Listener.class, "stop", this);

@@ -12,7 +12,6 @@ import java.util.List;
  * @param failures what it currently fails at, with at most one record of each partition
  * @param handled the number of records whose handler has returned, and whose sends are stored
  * @param deadLetters the number of dead letters that it has stored
- * @param isPaused whether the application has paused it
  */
 public record ListenerStatus(
         String topic,
@@ -21,20 +20,7 @@ public record ListenerStatus(
         List<Integer> partitions,
         List<Failure> failures,
         long handled,
-        long deadLetters,
-        boolean isPaused) {
-    /** Creates the status of a listener that is not paused. */
-    public ListenerStatus(
-            String topic,
-            String group,
-            State state,
-            List<Integer> partitions,
-            List<Failure> failures,
-            long handled,
-            long deadLetters) {
-        this(topic, group, state, partitions, failures, handled, deadLetters, false);
-    }
-
+        long deadLetters) {
     /** What a listener is doing. */
     public enum State {
         /** It waits for its first assignment, or for the end of a rebalance. */

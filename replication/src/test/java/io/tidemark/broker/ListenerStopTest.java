@@ -247,7 +247,7 @@ class ListenerStopTest extends ListenerCase {
         assertEquals(List.of(), client.admin().describeConsumerGroup("g").members());
         listener.start();
         await("a waiting record", () -> new Series(client::metrics).value("listener.buffer.used.bytes") > 0);
-        assertTrue(listener.status().isPaused());
+        assertTrue(listener.isPaused());
         assertEquals(List.of("a"), handled);
 
         listener.resume();

@@ -75,7 +75,6 @@ final class HealthCheck {
             details.put("topic", listener.topic());
             details.put("group", listener.group());
             details.put("state", listener.state().name());
-            details.put("paused", listener.isPaused());
             details.put("partitions", listener.partitions().size());
             details.put(
                     "failures",

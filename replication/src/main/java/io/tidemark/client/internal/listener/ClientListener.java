@@ -30,8 +30,7 @@ final class ClientListener {
     ClientListener(Listeners owner, ListenerSettings settings, Handling<?> handling) {
         this.owner = owner;
         this.settings = settings;
-        this.report =
-                new ListenerReport(settings, handling.isPaused(), owner.clock().nanoTime());
+        this.report = new ListenerReport(settings, owner.clock().nanoTime());
         final String name = "tidemark-listener-" + LogText.escape(settings.group());
         this.ownWorkers = new Workers(name + "-worker", () -> backlogs().threadsMax());
         this.dispatcher = new Dispatcher(

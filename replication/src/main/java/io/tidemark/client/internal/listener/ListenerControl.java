@@ -26,9 +26,8 @@ final class ListenerControl implements Listener {
         if (started != null) {
             return started.status();
         }
-        final boolean isPaused = handling.isPaused().get();
         return new ListenerStatus(
-                settings.topic(), settings.group(), ListenerStatus.State.CLOSED, List.of(), List.of(), 0, 0, isPaused);
+                settings.topic(), settings.group(), ListenerStatus.State.CLOSED, List.of(), List.of(), 0, 0);
     }
 
     @Override
@@ -39,6 +38,11 @@ final class ListenerControl implements Listener {
     @Override
     public void resume() {
         handling.isPaused().set(false);
+    }
+
+    @Override
+    public boolean isPaused() {
+        return handling.isPaused().get();
     }
 
     @Override

@@ -14,7 +14,6 @@ import io.tidemark.text.LogText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,7 +45,6 @@ final class ListenerReport {
     }
 
     private final ListenerSettings settings;
-    private final AtomicBoolean isPaused;
     private final Counter handled = new Counter();
     private final Counter deadLetters = new Counter();
     private final Counter failures = new Counter();
@@ -59,9 +57,8 @@ final class ListenerReport {
     private long periodEndNs;
     private long lines;
 
-    ListenerReport(ListenerSettings settings, AtomicBoolean isPaused, long nowNs) {
+    ListenerReport(ListenerSettings settings, long nowNs) {
         this.settings = settings;
-        this.isPaused = isPaused;
         this.periodEndNs = nowNs;
     }
 
@@ -256,8 +253,7 @@ final class ListenerReport {
                         .toList(),
                 List.copyOf(current),
                 handled.get(),
-                deadLetters.get(),
-                isPaused.get());
+                deadLetters.get());
     }
 
     private static void addFailure(List<ListenerStatus.Failure> list, int partition, @Nullable Throwable error) {
