@@ -119,7 +119,7 @@ public record RepairSteps(Store store, Entry marker) {
     public CompletableFuture<Plan> plan(
             Map<Integer, Integer> reports, Set<Integer> lostBrokers, Set<UUID> deletedTopics, long nowMs) {
         return store.readAll().thenApply(entries -> {
-            if (!marker.equals(entries.get(CLUSTER_ID)) || reports.isEmpty()) {
+            if (!Objects.equals(marker, entries.get(CLUSTER_ID)) || reports.isEmpty()) {
                 throw new MoveFailure("no broker has reported yet, or the repair has advanced meanwhile: store=" + store
                         + "; start the brokers, and run the command again if they stay fenced");
             }
