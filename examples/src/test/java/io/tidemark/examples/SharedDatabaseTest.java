@@ -118,6 +118,7 @@ class SharedDatabaseTest {
     }
 
     @Test
+    @Tag("long")
     void shouldFailWaitingSendsWhileTheBrokerWaitsForThePool() throws Exception {
         BrokerConfig config = config("datasource:shop")
                 .onCoordinationLoss(OnCoordinationLoss.STOP)
