@@ -151,6 +151,15 @@ final class Topics {
             problems.add(UNCLEAN_ELECTION + "=true, required: false");
         }
         if (settings.durability() == NewTopic.Durability.FSYNCED && partition.durability() != settings.durability()) {
+            // Hosts set the quorum only on fsynced topics. After a rebuild of the metadata, brokers describe those as
+            // replicated until the ISR has fsynced the log.
+            if (topic.settings().containsKey(RECOVERY_QUORUM)) {
+                throw new TidemarkException(
+                        ErrorCode.NOT_ENOUGH_REPLICAS,
+                        "the topic is not fsynced yet: topic=" + topic.name()
+                                + "; start its brokers; if it was altered, set durability=fsynced again",
+                        null);
+            }
             problems.add("durability=" + partition.durability().name().toLowerCase(Locale.ROOT)
                     + ", required: fsynced, or durability(REPLICATED) in the builder");
         }

@@ -21,6 +21,7 @@ import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.watchdog.TestDeadline;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -436,6 +437,25 @@ class ReplicatedTest {
         failure(HostStoppedException.class, host.stopped());
         // The snapshot belongs to the deleted log.
         failure(HostStoppedException.class, start(new Counter(), on(2)).ready());
+    }
+
+    // Brokers describe the topics in this way for a moment after a rebuild of the metadata.
+    @Test
+    @Tag("slow")
+    void shouldWaitUntilItsTopicsAreFsyncedAgain() {
+        start(new Counter(), on(1)).ready().join();
+        final var admin = cluster.broker(2).client().admin();
+        final String topic = name + ".snapshots";
+        admin.alterTopic(topic, Map.of("durability", "replicated"));
+        TestDeadline.await(
+                "the change",
+                () -> admin.describeTopic(topic).partitions().get(0).durability() == NewTopic.Durability.REPLICATED);
+
+        final var host = start(new Counter(), on(2));
+
+        TestDeadline.await("the reason", () -> host.status().reason().contains("not fsynced yet"));
+        admin.alterTopic(topic, Map.of("durability", "fsynced"));
+        host.ready().join();
     }
 
     // The topics of an earlier release have no recovery quorum.
