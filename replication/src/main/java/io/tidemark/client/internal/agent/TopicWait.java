@@ -28,6 +28,9 @@ final class TopicWait {
     private long mark;
     private int misses;
 
+    /** Time spent without any reply, as during an outage, does not count towards the wait for an unknown topic. */
+    private long missingSinceNs;
+
     /** The result lacks {@code partition} only if no broker reported it in time. */
     TopicWait(String topic, int partition, long nowNs, long timeoutNs) {
         this.partition = partition;
@@ -49,6 +52,9 @@ final class TopicWait {
     /** Checks the metadata and returns whether the wait is over. */
     boolean tick(Metadata metadata, ClusterBinding cluster, long nowNs) {
         final TopicDescription known = metadata.view().topic(topic);
+        if (misses == 0) {
+            missingSinceNs = nowNs;
+        }
         // Another wait may have removed the topic, and its count with it.
         if (known != null || metadata.misses(topic) > 0) {
             misses = metadata.misses(topic);
@@ -71,7 +77,7 @@ final class TopicWait {
                 return true;
             }
         }
-        if (misses > 0 && (over || (refreshes > 0 && nowNs - sinceNs >= UNKNOWN_TOPIC_WAIT_NS))) {
+        if (misses > 0 && (over || (refreshes > 0 && nowNs - missingSinceNs >= UNKNOWN_TOPIC_WAIT_NS))) {
             if (known == null) {
                 metadata.remove(topic);
             }

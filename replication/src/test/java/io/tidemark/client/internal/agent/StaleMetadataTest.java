@@ -105,6 +105,27 @@ class StaleMetadataTest {
     }
 
     @Test
+    void shouldWaitForANewTopicAfterALateFirstReply() {
+        CompletableFuture<CompletableFuture<RecordPosition>> result = new CompletableFuture<>();
+        producer.send("t", null, VALUE, (position, failure) -> {
+            clock.stop();
+            result.complete(producer.send("u", null, VALUE));
+            clock.advance(Duration.ofSeconds(10));
+        });
+        var sent = Await.value(result);
+        // These round trips outlast the first refresh.
+        for (int i = 0; i < 4; i++) {
+            assertEquals(List.of("t"), client.admin().listTopics());
+        }
+
+        cluster.createTopic("u", 1);
+        clock.advance(Duration.ofSeconds(1));
+
+        producer.flush();
+        assertEquals(0, Await.value(sent).offset());
+    }
+
+    @Test
     void shouldRefreshForSendsFromACallback() {
         CompletableFuture<List<CompletableFuture<RecordPosition>>> results = new CompletableFuture<>();
         CompletableFuture<FakePartition> created = new CompletableFuture<>();
