@@ -100,6 +100,30 @@ class DemoTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"zk", "etcd", "postgresql"})
+    @Tag("long")
+    void shouldAccountForEveryRecordAfterARestore(String coordination) {
+        if (coordination.equals("postgresql")) {
+            OptionalProgram.require(
+                    LocalPostgres.program().map(Path::toString).orElse("postgres"), LocalPostgres.ADVICE);
+        }
+
+        CommandRun run = CommandRun.of("demo", "--restore", "--records=" + RECORDS, "--coordination", coordination);
+
+        assertEquals(0, run.exitCode(), run.describe());
+        assertTrue(run.err().contains("the brokers rebuilt the metadata"), run.describe());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--coordination=local", "--coordination=zk://127.0.0.1:1/unused", "--swap"})
+    void shouldRestoreOnlyItsOwnService(String option) {
+        CommandRun run = CommandRun.of("demo", "--restore", option);
+
+        assertEquals(2, run.exitCode(), run.describe());
+        assertTrue(run.err().contains("--restore needs"), run.describe());
+    }
+
+    @ParameterizedTest
     @CsvSource({"local", "zk://127.0.0.1:1/unused"})
     void shouldSwapOnlyItsOwnServices(String coordination) {
         CommandRun run = CommandRun.of("demo", "--swap", "--coordination", coordination);

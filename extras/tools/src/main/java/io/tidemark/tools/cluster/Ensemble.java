@@ -126,6 +126,30 @@ public final class Ensemble {
         return this;
     }
 
+    /** Stops the service, copies its files, and starts it again. */
+    public void backUp() {
+        copyWhileStopped("", "-backup");
+    }
+
+    /** Restarts the service with the files that {@link #backUp} has copied. */
+    public void restore() {
+        copyWhileStopped("-backup", "");
+    }
+
+    private void copyWhileStopped(String fromSuffix, String toSuffix) {
+        for (Member member : members) {
+            if (backend == Backend.POSTGRESQL) {
+                new LocalPostgres(launcher.home(member.name()), member.clientPort()).stop(/* isCrash= */ false);
+            } else {
+                member(member.id()).kill();
+            }
+            Path target = launcher.home(member.name() + toSuffix);
+            Directories.delete(target);
+            Directories.copySparse(launcher.home(member.name() + fromSuffix), target);
+        }
+        start();
+    }
+
     public int size() {
         return members.size();
     }

@@ -9,11 +9,13 @@ import java.util.Map;
 interface CoordinationService {
     /** Returns a service of one child process, which stores its data in the run directory. */
     static CoordinationService managed(Ensemble.Backend backend, ProgressPrinter printer) {
-        return launcher -> {
-            Ensemble ensemble = new Ensemble(backend, launcher, 1).start();
-            printer.step("started", "%s on 127.0.0.1:%d", backend.title(), ensemble.port(1));
-            return ensemble.uri();
-        };
+        return launcher -> startServer(backend, launcher, printer).uri();
+    }
+
+    static Ensemble startServer(Ensemble.Backend backend, Launcher launcher, ProgressPrinter printer) {
+        Ensemble ensemble = new Ensemble(backend, launcher, 1).start();
+        printer.step("started", "%s on 127.0.0.1:%d", backend.title(), ensemble.port(1));
+        return ensemble;
     }
 
     /** Prepares the service and returns the URI for brokers. */

@@ -25,6 +25,7 @@ final class Demo {
     private final String runId;
     private final SendLedger sent;
     private final Optional<StoreSwap> swap;
+    private final Optional<StoreRestore> restore;
 
     Demo(DemoOptions options, Terminal terminal, RandomGenerator random, Class<?> mainClass) {
         this.mainClass = mainClass;
@@ -33,10 +34,9 @@ final class Demo {
         this.printer = new ProgressPrinter(terminal);
         this.runId = String.format("%08x", random.nextInt());
         this.sent = new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
-        this.swap = options.swap()
-                ? Optional.of(new StoreSwap(
-                        Ensemble.Backend.named(options.coordination()).orElseThrow(), sent, printer))
-                : Optional.empty();
+        Optional<Ensemble.Backend> backend = Ensemble.Backend.named(options.coordination());
+        this.swap = options.swap() ? backend.map(own -> new StoreSwap(own, sent, printer)) : Optional.empty();
+        this.restore = options.restore() ? backend.map(own -> new StoreRestore(own, printer)) : Optional.empty();
     }
 
     /** Returns true if all checks pass. */
@@ -61,7 +61,7 @@ final class Demo {
             return new LocalCluster(directory, options.brokers(), printer);
         }
         CoordinationService service = Ensemble.Backend.named(options.coordination())
-                .map(backend -> CoordinationService.managed(backend, printer))
+                .map(backend -> restore.isPresent() ? restore.get() : CoordinationService.managed(backend, printer))
                 .orElseGet(() ->
                         new UserCoordination(Coordinations.parse(options.coordination()), options.security(), runId));
         List<String> subcommand =
@@ -83,6 +83,7 @@ final class Demo {
                 : null;
         cluster.start(security == null ? broker -> Map.of() : security::brokerSettings);
         directory.onUsed();
+        restore.ifPresent(StoreRestore::backUp);
         try (Coordination coordination = cluster.openCoordination();
                 ClusterWatch watch = ClusterWatch.open(coordination, DemoRun.TOPIC)) {
             DemoRun run = new DemoRun(options, cluster, watch, input, sent, printer);
@@ -91,7 +92,9 @@ final class Demo {
                     security == null ? Client.connect(cluster.addresses()) : security.connect(cluster.addresses())) {
                 run.createTopics(client);
                 rejections = security == null ? Map.of() : security.checkRejections(cluster.addresses());
-                swap.ifPresent(stores -> run.swap(stores, workload, client));
+                PacedLoad load = new PacedLoad(sent, limit -> workload.sendUpTo(client, limit), run::diagnostics);
+                swap.ifPresent(stores -> run.swap(stores, load));
+                restore.ifPresent(store -> store.restore(load, watch));
                 run.sendAll(workload, client);
                 run.readBack(client);
                 run.measureLatency(workload, client);

@@ -68,6 +68,12 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
                     + " With --coordination etcd or postgresql, move from there to ZooKeeper and back.")
     private boolean swap;
 
+    @Option(
+            names = "--restore",
+            description = "Before the kill, restore an old backup of the coordination store under load, and let the"
+                    + " brokers repair it.")
+    private boolean restore;
+
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
@@ -123,7 +129,8 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
                 Optional.ofNullable(json),
                 embedded,
                 secure,
-                swap);
+                swap,
+                restore);
         List<String> problems = options.problems();
         if (!problems.isEmpty()) {
             throw usageError(String.join("; ", problems));

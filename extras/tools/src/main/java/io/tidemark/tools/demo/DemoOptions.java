@@ -2,6 +2,7 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.tools.cluster.Ensemble;
+import io.tidemark.tools.system.Machine;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,8 @@ record DemoOptions(
         Optional<Path> json,
         boolean embedded,
         boolean secure,
-        boolean swap) {
+        boolean swap,
+        boolean restore) {
     /** Records that must be in flight at the kill. */
     static final int IN_FLIGHT_MIN = 1_000;
 
@@ -54,7 +56,7 @@ record DemoOptions(
         }
         // Each host has to send to every partition, or possibly no record takes the local path.
         int recordsMinWithoutKill = embedded ? brokers * DemoRun.PARTITIONS : 1;
-        int recordsMin = kill == KillMode.NONE && !swap ? recordsMinWithoutKill : RECORDS_MIN_WITH_KILL;
+        int recordsMin = kill == KillMode.NONE && !swap && !restore ? recordsMinWithoutKill : RECORDS_MIN_WITH_KILL;
         if (records < recordsMin || records > RECORDS_MAX) {
             problems.add("--records must be between " + recordsMin + " and " + RECORDS_MAX + ": records=" + records);
         }
@@ -69,6 +71,12 @@ record DemoOptions(
         if (swap && Ensemble.Backend.named(coordination).isEmpty()) {
             problems.add(
                     "--swap starts its own servers: use --coordination zk, etcd or postgresql to choose the first");
+        }
+        if (restore
+                && (swap
+                        || Machine.isWindows()
+                        || Ensemble.Backend.named(coordination).isEmpty())) {
+            problems.add("--restore needs --coordination zk, etcd or postgresql, no --swap, and Linux or macOS");
         }
         if (!OWN.contains(coordination)) {
             checkUri(problems);

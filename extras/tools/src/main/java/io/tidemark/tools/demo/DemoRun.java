@@ -95,8 +95,8 @@ final class DemoRun {
     }
 
     /** Moves the metadata to the other service and back, under load. */
-    void swap(StoreSwap stores, Workload workload, Client client) {
-        moves = Optional.of(stores.run(limit -> workload.sendUpTo(client, limit), watch, this::diagnostics));
+    void swap(StoreSwap stores, PacedLoad load) {
+        moves = Optional.of(stores.run(load, watch));
     }
 
     /** Sends the remaining records, with the kill half-way, and waits for their outcomes and for the recovery. */
@@ -186,7 +186,7 @@ final class DemoRun {
                 outage == null ? perSecond : rate(acknowledgedAtKill, outage.killedAtNs()));
     }
 
-    /** Leaves out the moves, whose load is paced. */
+    /** Leaves out the moves and the restore, whose load is paced. */
     private long rate(long acknowledged, long untilNs) {
         return Math.round((acknowledged - acknowledgedAtBegin) * 1e9 / Math.max(1, untilNs - sendBeganNs));
     }
@@ -217,7 +217,7 @@ final class DemoRun {
         return new DemoResult.Replicas(batches, records, difference);
     }
 
-    private String diagnostics() {
+    String diagnostics() {
         return watch.describe() + "; " + cluster.diagnostics();
     }
 }
