@@ -35,5 +35,8 @@ module tidemark.replication {
     // For the Kafka listener and the Spring Boot starter.
     exports io.tidemark.text to io.tidemark.kafka, io.tidemark.spring;
 
+    // For the Spring Boot starter.
+    exports io.tidemark.client.internal to io.tidemark.spring;
+
     uses io.tidemark.broker.internal.ProtocolListenerProvider;
 }

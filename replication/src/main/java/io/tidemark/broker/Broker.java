@@ -89,6 +89,9 @@ public final class Broker implements AutoCloseable {
      * coordination client, selected by the scheme of {@link BrokerConfig#coordination}. With {@code local:} it forms a
      * single-broker cluster and stores the metadata in its data directory.
      *
+     * <p>If the repair of a restored coordination store takes more than 3 seconds, this returns a {@code FENCED}
+     * broker. Its {@link #state} gives the reason, and it registers when the repair ends.
+     *
      * @param config the broker configuration
      * @return the running broker, to be closed by the caller
      * @throws BrokerStartException if it cannot start; all its resources are released
@@ -149,7 +152,7 @@ public final class Broker implements AutoCloseable {
                             broker.sampler,
                             SystemDependencies.nanoClock(),
                             SystemDependencies.epochClock()));
-            monitor.started();
+            lifecycle.finishStart();
             LOG.info(
                     "broker {} started: version={}, address={}, dataDirectory={}",
                     config.brokerId(),

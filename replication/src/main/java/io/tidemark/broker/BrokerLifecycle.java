@@ -168,10 +168,15 @@ final class BrokerLifecycle {
                 errorsOf("the conductor", conductor::fail));
         awaitStarted(conductor, deadlineNs);
         checkStart();
+        return created.advertisedPort();
+    }
+
+    /** The state comes first, so that a broker that starts fenced answers no Kafka client from empty metadata. */
+    void finishStart() {
+        monitor.started();
         if (kafka != null) {
             kafka.startServing();
         }
-        return created.advertisedPort();
     }
 
     /** Runs early, so that health checks get a reply during recovery. */

@@ -5,6 +5,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.ThreadingMode;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.spring.PropertyNames.Target;
@@ -164,7 +165,12 @@ public final class TidemarkAutoConfiguration {
         String target = properties.bootstrapServers().orElse(null);
         if (target != null) {
             logging.ifUnique(system -> ZooKeeperLogging.applyDefaults(system, target));
-            return Client.connect(target, config);
+            if (broker == null || broker.state().isRunning()) {
+                return Client.connect(target, config);
+            }
+            // During a repair of the metadata, no broker is registered or replies.
+            String brokerList = target.equals(broker.coordination()) ? broker.address() : target;
+            return TidemarkClient.connect(brokerList, config, /* awaitsBroker= */ false);
         }
         if (broker == null) {
             throw new InvalidPropertiesException(

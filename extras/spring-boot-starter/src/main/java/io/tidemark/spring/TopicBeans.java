@@ -1,5 +1,6 @@
 package io.tidemark.spring;
 
+import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.NewTopic;
@@ -26,7 +27,7 @@ import org.springframework.beans.factory.ListableBeanFactory;
 
 /**
  * Creates the topics of the application's {@link NewTopic} beans. A topic may need brokers that start later, so a
- * failure does not stop the application. Thread-safe.
+ * failure does not stop the application. Nor does the application wait while its broker is fenced. Thread-safe.
  */
 final class TopicBeans implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TopicBeans.class);
@@ -44,16 +45,20 @@ final class TopicBeans implements AutoCloseable {
     void create(Client client, Predicate<String> isWanted) {
         for (NewTopic topic : beans.getBeansOfType(NewTopic.class).values()) {
             if (isWanted.test(topic.name())) {
-                create(client, topic);
+                Broker broker = beans.getBeanProvider(Broker.class).getIfUnique();
+                create(client, topic, broker == null || broker.state().isRunning());
             }
         }
     }
 
-    private synchronized void create(Client client, NewTopic topic) {
-        if (attempted.add(topic.name()) && !attempt(client, topic)) {
+    private synchronized void create(Client client, NewTopic topic, boolean mayWait) {
+        if (attempted.add(topic.name()) && !(mayWait && attempt(client, topic))) {
             Thread thread = new Runner("tidemark-create-topic").newThread(() -> {
+                long dueNs = System.nanoTime() + (mayWait ? RETRY_NS : 0);
                 do {
-                    LockSupport.parkNanos(RETRY_NS);
+                    // No pause follows a timeout, so that the topic exists as soon as waiting sends can proceed.
+                    LockSupport.parkNanos(dueNs - System.nanoTime());
+                    dueNs = System.nanoTime() + RETRY_NS;
                 } while (!Thread.currentThread().isInterrupted() && !attempt(client, topic));
             });
             retries.add(thread);
@@ -80,7 +85,9 @@ final class TopicBeans implements AutoCloseable {
         } catch (ClientClosedException closing) {
             return true;
         } catch (TidemarkException e) {
-            if (e.retriable()) {
+            if (Thread.currentThread().isInterrupted()) {
+                return false;
+            } else if (e.retriable()) {
                 LOG.warn("cannot create a topic yet, and keeps trying: {}", LogText.escape(e.getMessage()));
                 return false;
             } else if (e.reason() != ErrorCode.TOPIC_EXISTS && e.reason() != ErrorCode.REPLICAS_NOT_READY) {

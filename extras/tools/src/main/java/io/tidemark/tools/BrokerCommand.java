@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         description = {
             "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly. Exits with 1 if the broker fails.",
             "Prints one line when it is ready: ready broker=ID address=HOST:PORT [http=HOST:PORT]"
-                    + " [kafka=HOST:PORT] data=DIR"
+                    + " [kafka=HOST:PORT] [state=FENCED] data=DIR"
         })
 class BrokerCommand extends Subcommand implements Callable<Integer> {
     private static final String READY = "ready broker=";
@@ -159,9 +159,11 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
             if (exitWithParent) {
                 ParentWatch.start(terminal().in(), shutdown::request);
             }
+            BrokerState.Status status = broker.state().status();
             out().println(READY + broker.brokerId() + " address=" + broker.address()
                     + broker.httpAddress().map(address -> " http=" + address).orElse("")
-                    + broker.kafkaAddress().map(address -> " kafka=" + address).orElse("") + " data="
+                    + broker.kafkaAddress().map(address -> " kafka=" + address).orElse("")
+                    + (status == BrokerState.Status.RUNNING ? "" : " state=" + status) + " data="
                     + checked.dataDirectory().toAbsolutePath());
             out().flush();
             runUntilShutdown(broker, shutdown);

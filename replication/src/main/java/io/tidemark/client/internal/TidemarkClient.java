@@ -76,13 +76,18 @@ public final class TidemarkClient implements Client {
 
     /** Connects over TCP with the system clocks; see {@link Client#connect(String, ClientConfig)}. */
     public static TidemarkClient connect(String target, ClientConfig config) {
+        return connect(target, config, /* awaitsBroker= */ true);
+    }
+
+    /** Without {@code awaitsBroker}, the client's first calls wait for a broker instead. */
+    public static TidemarkClient connect(String target, ClientConfig config, boolean awaitsBroker) {
         Objects.requireNonNull(target, "target");
         Objects.requireNonNull(config, "config");
-        final TidemarkClient client = connect(
-                BrokerAddresses.of(target, config),
-                config,
-                LoginTransport.ofClient(config.security(), SYSTEM_CLOCKS.nanoClock()),
-                SYSTEM_CLOCKS);
+        final BrokerAddresses brokers = BrokerAddresses.of(target, config);
+        final TransportFactory transports = LoginTransport.ofClient(config.security(), SYSTEM_CLOCKS.nanoClock());
+        final TidemarkClient client = awaitsBroker
+                ? connect(brokers, config, transports, SYSTEM_CLOCKS)
+                : new TidemarkClient(agentFor(brokers, config, transports, SYSTEM_CLOCKS), config);
         if (target.contains("://")) {
             client.agent.discoverWith(
                     new BrokerDiscovery(() -> BrokerAddresses.of(target, config).addresses()));
@@ -98,8 +103,7 @@ public final class TidemarkClient implements Client {
     static TidemarkClient connect(
             BrokerAddresses brokers, ClientConfig config, TransportFactory transports, ClientAgent.Clocks clocks) {
         final List<HostPort> addresses = brokers.addresses();
-        final ClientAgent agent = new ClientAgent(addresses, config, transports, clocks);
-        agent.cluster().bind(brokers.clusterId());
+        final ClientAgent agent = agentFor(brokers, config, transports, clocks);
         final TidemarkClient client = new TidemarkClient(agent, config);
         boolean connected = false;
         try {
@@ -118,6 +122,13 @@ public final class TidemarkClient implements Client {
                 client.stop();
             }
         }
+    }
+
+    private static ClientAgent agentFor(
+            BrokerAddresses brokers, ClientConfig config, TransportFactory transports, ClientAgent.Clocks clocks) {
+        final ClientAgent agent = new ClientAgent(brokers.addresses(), config, transports, clocks);
+        agent.cluster().bind(brokers.clusterId());
+        return agent;
     }
 
     /** Starts the client of a broker in this process. Does not wait for the broker, which the caller may be running. */

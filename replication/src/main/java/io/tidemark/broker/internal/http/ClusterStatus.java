@@ -139,8 +139,13 @@ final class ClusterStatus {
                 .map(topic -> new TopicDescription(
                         topic.name(), topic.topicId(), byTopic.getOrDefault(topic.name(), List.of())))
                 .toList();
-        return ClusterHealth.of(ClusterReport.of(cluster, described), counters, self.ensemble)
-                .problems();
+        List<String> problems =
+                new ArrayList<>(ClusterHealth.of(ClusterReport.of(cluster, described), counters, self.ensemble)
+                        .problems());
+        if (!self.state.isRunning()) {
+            problems.add(0, "Broker " + self.brokerId + " is " + self.state.status() + ": " + self.state.reason());
+        }
+        return problems;
     }
 
     private PartitionDescription describe(Partition partition) {
@@ -164,8 +169,8 @@ final class ClusterStatus {
     private List<String> gaps() {
         List<String> gaps = new ArrayList<>();
         if (!self.state.isRunning()) {
-            gaps.add("Broker " + self.brokerId + " is " + self.state.status() + " (" + self.state.reason()
-                    + "), so its view of the cluster may be stale");
+            gaps.add("Broker " + self.brokerId + " is " + self.state.status()
+                    + ", so its view of the cluster may be stale or empty");
         }
         if (sample.timeMs() == 0) {
             gaps.add("Offsets, groups and the state of other brokers have not been read yet");

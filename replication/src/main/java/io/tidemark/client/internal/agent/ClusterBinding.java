@@ -53,7 +53,7 @@ public final class ClusterBinding {
     @Nullable
     String check(HostPort address, String brokerClusterId) {
         if (brokerClusterId.isEmpty()) {
-            return "the broker has not joined a cluster yet";
+            return "the broker has not joined a cluster yet, and its health or log says why";
         }
         bind(brokerClusterId);
         if (brokerClusterId.equals(clusterId)) {

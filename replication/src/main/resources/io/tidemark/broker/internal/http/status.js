@@ -491,7 +491,7 @@ function render() {
   renderNotices();
   if (!cluster) return;
   byId('source').textContent =
-      `Cluster ${cluster.clusterId.slice(0, 8)}, seen by broker ${cluster.brokerId} at ${time(cluster.timeMs)}`;
+      `Cluster ${cluster.clusterId.slice(0, 8) || 'unknown'}, seen by broker ${cluster.brokerId} at ${time(cluster.timeMs)}`;
   const isOverview = openTopic === null;
   const topic = cluster.topicsByName.get(openTopic);
   const isMissing = !isOverview && !topic;
