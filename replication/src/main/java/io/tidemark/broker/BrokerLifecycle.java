@@ -129,7 +129,13 @@ final class BrokerLifecycle {
         }
         // The timeout excludes recovery, whose duration depends on the amount of data.
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
-        BrokerAgents created = new BrokerAgents(config, opened, coordination, dependencies, monitor);
+        BrokerAgents created = new BrokerAgents(
+                config,
+                opened,
+                coordination,
+                dependencies,
+                monitor,
+                config.isGiven(BrokerSetting.ON_COORDINATION_LOSS));
         agents = created;
         embedded.attach(created);
         created.memory().addInbound(limits, MemoryDefaults.bytesPerConnection(config.security()));

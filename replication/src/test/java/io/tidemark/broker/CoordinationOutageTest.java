@@ -142,6 +142,23 @@ final class CoordinationOutageTest {
     }
 
     @Test
+    void shouldHoldNothingIfThePolicyIsSetExplicitly() {
+        for (int id : List.of(1, 2)) {
+            cluster.close(id);
+            cluster.start(id, config -> config.onCoordinationLoss(OnCoordinationLoss.CONTINUE_ACKS_ALL));
+            cluster.awaitSettled("t");
+        }
+        cluster.close(3);
+        client = cluster.broker(1).client();
+        client.producer().send("t", null, VALUE).join();
+
+        beginOutage();
+
+        appendIf(client.producer(), AppendCondition.atOffset(1)).join();
+        assertEquals(Map.of(PARTITION, 2L), client.consumer().readBarrier(List.of(PARTITION)));
+    }
+
+    @Test
     void shouldNotWaitForTheControllersOldSessionWhenTheStoreReturns() {
         Replica old = cluster.controller();
         cluster.running().forEach(broker -> cluster.store().faults().disconnect(cluster.clientOf(broker.brokerId())));

@@ -144,7 +144,7 @@ final class LaneNode {
                 clock,
                 conductor,
                 () -> image,
-                new LeaseRule(this::lease, ignored -> settings.continuesAcksAll(), () -> false),
+                new LeaseRule(this::lease, ignored -> settings.continuesAcksAll(), () -> false, false),
                 counters,
                 new ConnectionHandoff(1),
                 throttle,

@@ -243,7 +243,7 @@ class LaneWakeUpTest {
                 SystemNanoClock.INSTANCE,
                 conductor,
                 () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
-                new LeaseRule(incarnation -> true, incarnation -> false, () -> false),
+                new LeaseRule(incarnation -> true, incarnation -> false, () -> false, false),
                 new LaneCounters(),
                 new ConnectionHandoff(1),
                 new ReplicationThrottle(ReplicationThrottle.UNLIMITED),

@@ -112,7 +112,7 @@ class ParkedFetchRaceTest {
                     SystemNanoClock.INSTANCE,
                     new FakeConductor(),
                     () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
-                    new LeaseRule(incarnation -> true, incarnation -> false, () -> false),
+                    new LeaseRule(incarnation -> true, incarnation -> false, () -> false, false),
                     new LaneCounters(),
                     new ConnectionHandoff(1),
                     new ReplicationThrottle(ReplicationThrottle.UNLIMITED),

@@ -57,6 +57,7 @@ import org.agrona.concurrent.NanoClock;
 public final class BrokerAgents {
     private final List<LaneCounters> laneCounters = new ArrayList<>();
     private final int portOverride;
+    private final boolean continuesAll;
     private final LogStore store;
     private final BrokerSecurity security;
     private final MemoryBudgets memory = new MemoryBudgets();
@@ -93,13 +94,15 @@ public final class BrokerAgents {
             LogStore store,
             Coordination coordination,
             Dependencies dependencies,
-            ConductorObserver monitor) {
+            ConductorObserver monitor,
+            boolean isPolicyGiven) {
         this.store = store;
         security = dependencies.security();
         stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
         this.coordination = new CountedCoordination(config.brokerId(), stores);
         ensemble = new EnsembleView(this.coordination, this.coordination::isConnected);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
+        continuesAll = isContinuing && isPolicyGiven;
         portOverride = config.advertisedPort();
         long producerBytes = MemoryShare.PRODUCERS.of(config.memoryBytes());
         ProducerMemory producers = new ProducerMemory(producerBytes, config.lanes());
@@ -163,7 +166,11 @@ public final class BrokerAgents {
                     dependencies.nanoClock(),
                     conductor,
                     conductor::image,
-                    new LeaseRule(conductor.lease()::isValid, conductor.lease()::mayContinue, stores::isEmbedded),
+                    new LeaseRule(
+                            conductor.lease()::isValid,
+                            conductor.lease()::mayContinue,
+                            stores::isEmbedded,
+                            continuesAll),
                     counters,
                     handoff,
                     throttle,
@@ -319,6 +326,11 @@ public final class BrokerAgents {
     /** Thread-safe. */
     OwnCertificates certificates() {
         return security.tls().certificates();
+    }
+
+    /** See {@link LeaseRule}. */
+    boolean continuesAll() {
+        return continuesAll;
     }
 
     /** Describes a replica that a violated invariant has stopped, if there is one. Thread-safe. */

@@ -44,7 +44,7 @@ public final class Probes {
             return own;
         }
         UnwritableTopics topics = UnwritableTopics.of(
-                running.conductor().image(), running.conductor().lease().isLapsed());
+                running.conductor().image(), running.conductor().lease().isLapsed(), running.continuesAll());
         return new Result(own.isPassed(), own.status(), own.reason() + topics.clause(), topics.names());
     }
 

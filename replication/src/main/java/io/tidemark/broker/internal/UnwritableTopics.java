@@ -15,12 +15,12 @@ import java.util.TreeSet;
 record UnwritableTopics(List<String> names, String clause) {
     private static final int NAMES_MAX = 10;
 
-    static UnwritableTopics of(ClusterImage image, boolean isOutage) {
+    static UnwritableTopics of(ClusterImage image, boolean isOutage, boolean continuesAll) {
         TreeSet<String> all = new TreeSet<>();
         image.forEachPartition((id, known) -> image.topic(id.topicId()).ifPresent(topic -> {
             PartitionState state = known.state();
             boolean needsLease = !LeaseRule.hasEnoughFollowers(state)
-                    || (topic.config().isUncleanElectionAllowed() && LeaseRule.lacksReplica(state));
+                    || (!continuesAll && topic.config().isUncleanElectionAllowed() && LeaseRule.lacksReplica(state));
             if (!state.hasMinIsr() || image.offlineReasons().containsKey(id) || (isOutage && needsLease)) {
                 all.add(topic.name());
             }

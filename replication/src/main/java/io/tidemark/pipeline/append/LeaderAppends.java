@@ -141,7 +141,7 @@ final class LeaderAppends {
     private boolean lacksLease(ProduceRequest request, LanePartition partition, PartitionState state) {
         if (request.requiredEpoch() != ProduceRequest.ANY) {
             // The application is told that this leadership ends with the session.
-            return lease.isLapsed(state.leader().incarnation());
+            return !lease.continuesAll() && lease.isLapsed(state.leader().incarnation());
         }
         return lease.mayMissUncleanElection(state) && (request.isConditional() || electsUncleanly(partition));
     }

@@ -14,8 +14,10 @@ import java.util.function.LongPredicate;
  * @param isValid tests whether the given incarnation's session is certainly still valid
  * @param mayContinue tests whether the given incarnation continues with acks ALL without a valid lease
  * @param isStoreEmbedded tests whether the session is in an ensemble that the brokers run
+ * @param continuesAll whether the operator has chosen to continue, which includes requests that rely on the lease
  */
-public record LeaseRule(LongPredicate isValid, LongPredicate mayContinue, BooleanSupplier isStoreEmbedded) {
+public record LeaseRule(
+        LongPredicate isValid, LongPredicate mayContinue, BooleanSupplier isStoreEmbedded, boolean continuesAll) {
     /** Committing without a lease needs at least one follower that is still in this epoch. */
     private static final int MEMBERS_MIN = 2;
 
@@ -28,7 +30,9 @@ public record LeaseRule(LongPredicate isValid, LongPredicate mayContinue, Boolea
 
     /** Returns whether an unclean election could have chosen a replica that takes no part in this leader's commits. */
     public boolean mayMissUncleanElection(PartitionState state) {
-        return lacksReplica(state) && !isValid.test(state.leader().incarnation());
+        return !continuesAll
+                && lacksReplica(state)
+                && !isValid.test(state.leader().incarnation());
     }
 
     public static boolean lacksReplica(PartitionState state) {

@@ -153,7 +153,7 @@ final class SimBroker {
                     BrokerSecurity.none(),
                     links);
             broker = new BrokerAgents(
-                    config, BrokerAgents.openStore(config, dependencies), coordination, dependencies, observer);
+                    config, BrokerAgents.openStore(config, dependencies), coordination, dependencies, observer, false);
         }
 
         private void start() {
