@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
-import io.tidemark.coordination.spi.DurableFiles;
+import static io.tidemark.metadata.ShellWords.shellWord;
+
 import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.io.SystemFileSystem;
@@ -44,13 +45,6 @@ final class LocalMetadata {
     static boolean exists(BrokerConfig config) {
         return new SystemFileSystem()
                 .exists(config.dataDirectory().resolve(DIRECTORY).resolve(JOURNAL));
-    }
-
-    private static String shellWord(String text) {
-        if (DurableFiles.IS_WINDOWS) {
-            return '"' + text + '"';
-        }
-        return text.matches("[\\w/:.%-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
     /** The store normalizes its path, which would change the meaning of ".." after a symbolic link. */

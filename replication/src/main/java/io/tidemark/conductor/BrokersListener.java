@@ -11,7 +11,12 @@ import java.util.Optional;
 
 /** Passes the list of registered brokers to the parts that depend on it. */
 record BrokersListener(
-        ControlPlane plane, ClusterView view, Lanes lanes, ControllerDriver controller, ConductorEventLogger log)
+        ControlPlane plane,
+        ClusterView view,
+        Lanes lanes,
+        ControllerDriver controller,
+        MaintenanceAgent disk,
+        ConductorEventLogger log)
         implements BrokersWatch.Events {
     @Override
     public void brokers(Map<Integer, KnownBroker> registered) {
@@ -19,6 +24,7 @@ record BrokersListener(
                 .filter(broker -> !registered.containsKey(broker) && needsFailover(broker))
                 .forEach(plane::peerFailed);
         view.brokers(registered);
+        disk.brokersSeen(registered.keySet());
         log.changes().brokersChanged();
         lanes.sendBrokers(view);
         controller.brokersChanged(plane.nowNs());

@@ -140,7 +140,7 @@ final class ControlPlane implements ControlledShutdown.Host, RollbackDetector.Ev
                 self.topicDefaults(),
                 new RequestTargets(this, state, lanes, roles, metadata, controller, detector, throttle));
         brokersWatch = BrokersWatch.open(
-                coordination, brokerId, queue, new BrokersListener(this, view, lanes, controller, log));
+                coordination, brokerId, queue, new BrokersListener(this, view, lanes, controller, disk, log));
     }
 
     private ControllerContext newControllerContext(Handshakes handshakes) {

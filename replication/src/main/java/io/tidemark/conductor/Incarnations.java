@@ -22,7 +22,9 @@ record Incarnations(
         CompletionStage<?> reloaded = metadata.reloadIfSuspended();
         return divergedLogs.isEmpty()
                 ? reloaded
-                : state.context().maintenance().quarantineDiverged(divergedLogs).runAfterBoth(reloaded, () -> {});
+                : roles.forget(divergedLogs)
+                        .thenCompose(released -> state.context().maintenance().quarantineDiverged(divergedLogs))
+                        .runAfterBoth(reloaded, () -> {});
     }
 
     void begin(Registration registration, long nowNs) {
@@ -30,6 +32,8 @@ record Incarnations(
         state.log().registered(registration);
         handshakes.registered(self.incarnation(), registration.clusterId());
         state.view().cluster(registration.clusterId());
+        // Clients that have waited for a repair must not see an empty cluster.
+        state.view().publish();
         state.lease().begin(registration.session(), self.incarnation());
         proposals.registration(registration);
         roles.registered(self);

@@ -7,6 +7,8 @@ import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.wire.PartitionLanes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
@@ -42,6 +44,18 @@ final class Lanes {
     private void send(int lane, Predicate<LaneProxy> call) {
         LaneProxy proxy = lanes.get(lane);
         outboxes.get(lane).send(() -> call.test(proxy));
+    }
+
+    /** Completes, on a lane's thread, when each lane has handled the commands sent so far. */
+    CompletableFuture<?> caughtUp() {
+        PartitionId none = new PartitionId(new UUID(0, 0), 0);
+        CompletableFuture<?>[] handled = new CompletableFuture<?>[lanes.size()];
+        for (int i = 0; i < handled.length; i++) {
+            CompletableFuture<Boolean> one = new CompletableFuture<>();
+            handled[i] = one;
+            send(i, lane -> lane.release(none, () -> one.complete(true)));
+        }
+        return CompletableFuture.allOf(handled);
     }
 
     /** Combines a lane and a connection id into the address that {@link #reply} takes. */

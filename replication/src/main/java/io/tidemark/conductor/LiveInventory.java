@@ -3,8 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.image.TopicState;
-import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogStore;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.StoreLife;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.LogSummary;
@@ -12,6 +11,7 @@ import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.rebuild.LogScan;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,27 +49,40 @@ record LiveInventory(
         return new LiveInventory(clusterId, brokerId, counted, replicas, brokers, List.copyOf(view.deleted()));
     }
 
-    /** Scans the closed logs and begins an incarnation, so that any later loss invalidates the new ISR entries. */
-    Inventory complete(LogStore store, LogConfig config) {
-        LogScan scan = LogScan.of(store, config);
+    /** Also begins an incarnation, so that any later loss invalidates the new ISR entries. */
+    Inventory complete(StoreLife life, LogScan scan) {
         Map<PartitionId, LogSummary> logs = new LinkedHashMap<>();
         scan.logs().forEach(log -> logs.put(log.id(), log));
-        replicas.forEach((id, known) -> logs.put(id, merge(id, logs.get(id), known)));
-        StoreLife life = store.life();
-        long incarnation = Math.max(counted, life.previousIncarnation()) + 1;
-        long intactSince = life.beginIncarnation(incarnation);
+        replicas.forEach((id, seen) -> logs.put(id, merge(id, logs.get(id), seen)));
+
+        boolean isNew = beginIncarnation(life);
+        List<Replica> known = new ArrayList<>(brokers);
+        life.metadataCheckpoint().brokers().forEach(id -> known.add(new Replica(id, 0)));
         Inventory.Memory memory = new Inventory.Memory(
-                brokers, deletedTopics, intactSince, Math.max(life.storedSince(), life.copiedAt()));
+                known, deletedTopics, life.intactSince(), Math.max(life.storedSince(), life.copiedAt()), isNew);
         return new Inventory(
                 clusterId,
                 brokerId,
-                incarnation,
+                life.previousIncarnation(),
                 memory.since(life.metadataCheckpoint().incarnation()),
                 life.highestControllerEpoch(),
                 List.copyOf(logs.values()),
                 scan.unidentified(),
                 List.of(),
                 Optional.of(memory));
+    }
+
+    /** A full disk must not stop the repair. The incarnation in which this process has served is still accurate. */
+    private boolean beginIncarnation(StoreLife life) {
+        try {
+            life.beginIncarnation(Math.max(counted, life.previousIncarnation()) + 1);
+            return true;
+        } catch (StorageException unwritable) {
+            if (replicas.isEmpty() || life.storedSince() < 0) {
+                throw unwritable;
+            }
+            return false;
+        }
     }
 
     private static LogSummary merge(PartitionId id, @Nullable LogSummary log, ReplicaMetadata known) {

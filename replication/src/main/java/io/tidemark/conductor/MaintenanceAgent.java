@@ -18,12 +18,14 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.ProducerMemory;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.StoreRollback;
 import io.tidemark.pipeline.append.ProducerReplay;
 import io.tidemark.pipeline.state.LogHandle;
 import io.tidemark.pipeline.state.PartitionGauge;
+import io.tidemark.rebuild.LogScan;
 import io.tidemark.wire.GroupsTopic;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,6 +37,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -70,8 +73,9 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private final ConductorQueue commands;
     private final ReplicaMetadataWriter replicaMetadata;
     /** Only this agent's thread. */
-    private final Map<TopicPartition, PartitionGauge> gauges = new HashMap<>();
+    private final Map<TopicPartition, LogHandle> handles = new HashMap<>();
 
+    private final Set<Integer> seenBrokers = new ConcurrentSkipListSet<>();
     private final AtomicLong corruptOpens = new AtomicLong();
 
     private volatile FaultReporter faultReporter = (faults, next) -> CompletableFuture.completedStage(List.of());
@@ -199,7 +203,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         tryCheckpoint(() -> {
             store.life().recordControllerEpoch(controllerEpoch);
             store.life().saveMetadataCheckpoint(metadataCheckpoint);
-            if (gauges.values().stream().anyMatch(gauge -> gauge.highWatermark() >= 0)) {
+            if (handles.values().stream().anyMatch(handle -> handle.gauge().highWatermark() >= 0)) {
                 store.checkpointHighWatermarks(this::highWatermarks);
             }
         });
@@ -226,8 +230,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     private Map<TopicPartition, Long> highWatermarks() {
         Map<TopicPartition, Long> highWatermarks = new HashMap<>();
-        gauges.forEach((partition, gauge) -> {
-            long highWatermark = gauge.highWatermark();
+        handles.forEach((partition, handle) -> {
+            long highWatermark = handle.gauge().highWatermark();
             if (highWatermark >= 0) {
                 highWatermarks.put(partition, highWatermark);
             }
@@ -280,25 +284,22 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         } finally {
             isReplaying = false;
         }
-        gauges.put(topicPartition, gauge);
-        return new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);
+        LogHandle handle = new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);
+        handles.put(topicPartition, handle);
+        return handle;
     }
 
     @Override
     public CompletionStage<Void> close(TopicPartition topicPartition) {
         return run(() -> {
-            closeLog(topicPartition);
+            handles.remove(topicPartition);
+            try {
+                store.closeLog(topicPartition);
+            } catch (StorageException expected) {
+                // The log has already failed. Recovery detects any missing data, which is then fetched again.
+            }
             return null;
         });
-    }
-
-    private void closeLog(TopicPartition topicPartition) {
-        gauges.remove(topicPartition);
-        try {
-            store.closeLog(topicPartition);
-        } catch (StorageException expected) {
-            // The log has already failed. Recovery detects any missing data, which is then fetched again.
-        }
     }
 
     @Override
@@ -341,9 +342,16 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public CompletionStage<Boolean> delete(TopicPartition topicPartition, UUID topicId) {
         return run(() -> {
-            gauges.remove(topicPartition);
+            forgetHandle(topicPartition, topicId);
             return store.delete(topicPartition, topicId);
         });
+    }
+
+    /** Another topic's log may have taken the name meanwhile, and stays open. */
+    private void forgetHandle(TopicPartition topicPartition, UUID topicId) {
+        if (store.topicIdOf(topicPartition).orElse(topicId).equals(topicId)) {
+            handles.remove(topicPartition);
+        }
     }
 
     @Override
@@ -393,7 +401,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId, boolean isReplaced) {
         return run(() -> {
-            gauges.remove(topicPartition);
+            forgetHandle(topicPartition, topicId);
             return store.quarantine(topicPartition, topicId, isReplaced);
         });
     }
@@ -403,36 +411,41 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         return run(() -> store.deleteStrays(topicIds));
     }
 
-    /** Closes all logs, which the lanes have released, and describes them. */
+    /** Describes all logs. No lane may write to them. */
     CompletionStage<Inventory> inventory(LiveInventory known) {
         return run(() -> {
             store.life().bind(known.clusterId(), brokerId);
             clusterId = Optional.of(known.clusterId());
             checkpoint();
-            replicaMetadata.writeAll();
-            List.copyOf(gauges.keySet()).forEach(this::closeLog);
-            Inventory found = known.complete(store, logConfig);
+            Map<TopicPartition, Log> open = new HashMap<>();
+            handles.forEach((partition, handle) -> {
+                open.put(partition, handle.log());
+                // A log with uncommitted records can become the only member of the ISR.
+                if (handle.gauge().highWatermark() < handle.log().logEndOffset()) {
+                    handle.log().flush();
+                }
+            });
+            Inventory found = known.complete(store.life(), LogScan.of(store, logConfig, open));
             incarnation = found.incarnation();
             return found;
         });
     }
 
-    /** Quarantines the named logs, which a rebuild has found to differ from the chosen ones. */
-    CompletionStage<?> quarantineDiverged(Set<String> names) {
+    /** Quarantines the logs with these partition ids, which a rebuild has given up. */
+    CompletionStage<?> quarantineDiverged(Set<String> ids) {
         return run(() -> {
             for (TopicPartition log : store.existing()) {
-                if (names.contains(log.toString())
-                        && store.topicIdOf(log)
-                                .filter(id -> store.quarantine(log, id, false))
-                                .isPresent()) {
+                Optional<UUID> topicId = store.topicIdOf(log)
+                        .filter(id -> ids.contains(new PartitionId(id, log.partition()).toString()));
+                if (topicId.isPresent() && store.quarantine(log, topicId.get(), false)) {
                     LOG.warn(
-                            "Broker {} has renamed its diverged log {} with the suffix -stray, and copies the chosen"
-                                    + " log; read the records with 'tidemark log dump', and then delete the directory",
+                            "Broker {} keeps the log that a rebuild has given up in its data directory, as {}.*-stray;"
+                                    + " read it with 'tidemark log dump --records'",
                             brokerId,
                             log);
                 }
             }
-            return names;
+            return ids;
         });
     }
 
@@ -513,9 +526,15 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         return metadataCheckpoint;
     }
 
+    /** Adds brokers to the next checkpoints. */
+    void brokersSeen(Set<Integer> ids) {
+        seenBrokers.addAll(ids);
+    }
+
     @Override
     public void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
-        metadataCheckpoint = checkpoint;
+        metadataCheckpoint =
+                new MetadataCheckpoint(checkpoint.incarnation(), checkpoint.sequence(), List.copyOf(seenBrokers));
         commands.execute(() -> tryCheckpoint(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint)));
     }
 

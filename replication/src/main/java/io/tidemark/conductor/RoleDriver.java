@@ -175,13 +175,25 @@ final class RoleDriver {
         return holders.values().stream().anyMatch(slot -> slot.isOpening || slot.isRemoved);
     }
 
-    /** Forgets every replica but keeps its log. Completes when the lanes have released the logs. */
-    CompletableFuture<?> releaseAll() {
-        CompletableFuture<?>[] released =
-                slots.keySet().stream().map(this::releaseOnLane).toArray(CompletableFuture<?>[]::new);
-        List.of(slots, topics, holders, waiting).forEach(Map::clear);
-        broken.clear();
-        return CompletableFuture.allOf(released);
+    /**
+     * Forgets the broken replicas and those with these ids, and closes their logs. Completes when the lanes have
+     * handled all earlier commands, so that a fenced broker's logs no longer change.
+     */
+    CompletableFuture<?> forget(Set<String> ids) {
+        for (Slot slot : List.copyOf(slots.values())) {
+            PartitionId id = slot.partition.id();
+            TopicPartition name = slot.topicPartition();
+            boolean isBroken = broken.remove(id)
+                    || (slot.handle != null && slot.handle.log().isFailed());
+            if (isBroken || ids.contains(id.toString())) {
+                slots.remove(id);
+                waiting.remove(name);
+                if (holders.remove(name, slot)) {
+                    lanes.send(id, lane -> lane.release(id, () -> logs.close(name)));
+                }
+            }
+        }
+        return lanes.caughtUp();
     }
 
     int brokerId() {

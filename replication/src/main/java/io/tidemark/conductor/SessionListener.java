@@ -6,7 +6,6 @@ import io.tidemark.conductor.session.Registration;
 import io.tidemark.conductor.session.RegistrationProbe;
 import io.tidemark.conductor.session.RollbackDetector;
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.partition.StoreRollback;
 import io.tidemark.transport.Transport;
 import java.util.Optional;
 import java.util.Set;
@@ -56,9 +55,7 @@ record SessionListener(
 
     @Override
     public void storeEmpty(String problem, String clusterId, boolean isStarting) {
-        String store = incarnations.state().context().stores().current().name();
-        String reason =
-                problem + "; if the store was lost, " + StoreRollback.advice(store, "--cluster-id " + clusterId);
+        String reason = problem + "; if the store was lost, " + plane.repair().advice("--cluster-id " + clusterId);
         if (isStarting) {
             onRejected.accept(reason);
         } else {

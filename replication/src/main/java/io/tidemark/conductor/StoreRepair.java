@@ -1,11 +1,13 @@
 package io.tidemark.conductor;
 
+import static io.tidemark.metadata.ShellWords.shellWord;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.metadata.InventoryJson;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -16,6 +18,7 @@ import io.tidemark.partition.StoreRollback;
 import io.tidemark.rebuild.Plan;
 import io.tidemark.rebuild.RepairSteps;
 import io.tidemark.text.LogText;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +40,10 @@ final class StoreRepair {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long START_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
+
+    /** In an ordinary repair, the last broker reports within this time. The log must not advise to give it up. */
+    private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(8);
+
     private static final int RISKS_SHOWN_MAX = 3;
 
     private final ConductorState state;
@@ -46,7 +53,8 @@ final class StoreRepair {
     private final int brokerId;
 
     private @Nullable Run run;
-    private String reported = "";
+    private String reason = "";
+    private String logged = "";
     private long nowNs;
 
     StoreRepair(ConductorState state, RoleDriver roles, Consumer<String> onRejected) {
@@ -64,6 +72,7 @@ final class StoreRepair {
             run = new Run(clusterId, evidence);
             report(evidence.orElse(StoreRollback.message("another broker has found that"))
                     + "; the brokers are repairing the metadata");
+            log();
         }
     }
 
@@ -81,15 +90,35 @@ final class StoreRepair {
         if (run != null && !run.isInFlight && run.dueNs - now <= 0) {
             run.step();
         }
+        if (run == null || now - run.sinceNs >= QUIET_NS) {
+            log();
+        }
     }
 
     /** Tells the log and the host why the broker cannot register. */
-    void report(String reason) {
-        context.observer().waiting(reason);
-        if (!reason.equals(reported)) {
-            reported = reason;
+    void report(String current) {
+        reason = current;
+        context.observer().waiting(current);
+    }
+
+    private void log() {
+        if (!reason.equals(logged)) {
+            logged = reason;
             LOG.warn("Broker {} cannot register yet: {}", brokerId, LogText.escape(reason));
         }
+    }
+
+    /** Returns the advice to run a rebuild with these flags. Only one process can open a local store. */
+    String advice(String flags) {
+        String store = context.stores().current().name();
+        if (store.startsWith("local:")) {
+            Path data = context.identity().dataDirectory().toAbsolutePath();
+            String uri = store.equals("local:") ? LocalUri.of(data.resolve("coordination")) : store;
+            return "stop the broker and run `tidemark metadata rebuild --to " + shellWord(uri) + " "
+                    + shellWord(data.toString()) + (flags.startsWith("--cluster-id") ? "" : " " + flags) + "`";
+        }
+        String uri = store.replaceFirst("^datasource:", "postgresql://HOST/DATABASE/");
+        return "run `tidemark metadata rebuild --live --to " + shellWord(uri) + " " + flags + "`";
     }
 
     /** Such a broker never reports, and fails when it finds the marker. */
@@ -172,6 +201,8 @@ final class StoreRepair {
 
         private CompletableFuture<?> end() {
             run = null;
+            reason = "";
+            logged = "";
             LOG.info("Broker {} registers again, because its coordination store is no longer being repaired", brokerId);
             return completedFuture(true);
         }
@@ -187,7 +218,7 @@ final class StoreRepair {
         }
 
         private CompletableFuture<?> takeInventory() {
-            return roles.releaseAll()
+            return roles.forget(Set.of())
                     .thenComposeAsync(released -> store.get(MetadataKeys.brokerIncarnation(brokerId)), state.queue())
                     .thenCompose(counted -> context.maintenance()
                             .inventory(LiveInventory.of(
@@ -212,16 +243,16 @@ final class StoreRepair {
         private CompletableFuture<?> decide(RepairSteps round, Plan plan, int writer) {
             if (!plan.missing().isEmpty()) {
                 String ids = plan.missing().stream().map(String::valueOf).collect(Collectors.joining(","));
-                waitFor("brokers " + plan.missing() + "; start them with this release; if they are gone, "
-                        + StoreRollback.advice(store.name(), "--lost-broker " + ids + " --accept-data-loss"));
+                waitFor("brokers " + plan.missing() + "; start them with this release, or read their logs;"
+                        + " if they are gone, " + advice("--lost-broker " + ids + " --accept-data-loss"));
             } else if (!plan.conflicts().isEmpty()) {
                 waitFor("a decision: " + plan.conflicts().get(0) + "; "
-                        + StoreRollback.advice(store.name(), "--deleted-topic ID --accept-data-loss"));
+                        + advice("--deleted-topic ID --accept-data-loss"));
             } else if (!plan.risks().isEmpty()) {
                 waitFor("consent, because acknowledged records may be lost: risks="
                         + plan.risks().size() + " "
-                        + plan.risks().stream().limit(RISKS_SHOWN_MAX).toList() + "; "
-                        + StoreRollback.advice(store.name(), "--accept-data-loss") + ", first with --dry-run");
+                        + plan.risks().stream().limit(RISKS_SHOWN_MAX).toList() + "; start any stopped broker, or else "
+                        + advice("--accept-data-loss") + ", first with --dry-run");
             } else if (writer != brokerId) {
                 waitFor("broker " + writer + " to write the result; restart that broker if it has stopped");
             } else {

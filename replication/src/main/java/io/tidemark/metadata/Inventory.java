@@ -18,7 +18,7 @@ import java.util.UUID;
  * @param logs its logs
  * @param unidentified names of log directories without a readable topic id
  * @param strays names of log directories that the broker set aside
- * @param memory present if the broker is running; it has then begun {@code incarnation} only for this inventory
+ * @param memory present if the broker is running
  */
 public record Inventory(
         String clusterId,
@@ -36,8 +36,10 @@ public record Inventory(
      * @param brokers the highest incarnation that it has seen of each broker
      * @param intactSince the oldest incarnation since which it has lost no write
      * @param storedSince the same for fsynced writes
+     * @param isNew whether it has begun its incarnation only for this inventory
      */
-    public record Memory(List<Replica> brokers, List<UUID> deletedTopics, long intactSince, long storedSince) {
+    public record Memory(
+            List<Replica> brokers, List<UUID> deletedTopics, long intactSince, long storedSince, boolean isNew) {
         public Condition since(long incarnation) {
             if (storedSince > incarnation) {
                 return Condition.FLUSHED_LOST;

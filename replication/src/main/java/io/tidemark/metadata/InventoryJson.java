@@ -87,6 +87,7 @@ public final class InventoryJson {
             Inventory.Memory memory = inventory.memory().get();
             json.writeNumberField("intactSince", memory.intactSince());
             json.writeNumberField("storedSince", memory.storedSince());
+            json.writeBooleanField("isNew", memory.isNew());
             MetadataJson.writeReplicas(json, "brokers", memory.brokers());
             writeNames(json, "deletedTopics", memory.deletedTopics());
         }
@@ -172,7 +173,8 @@ public final class InventoryJson {
                         .map(id -> UUID.fromString(id.toString()))
                         .toList(),
                 fields.longField("intactSince"),
-                fields.longField("storedSince"));
+                fields.longField("storedSince"),
+                fields.booleanField("isNew"));
     }
 
     private static List<Inventory.Sample> readSamples(JsonFields samples) {

@@ -14,6 +14,7 @@ import io.tidemark.rebuild.LogScan;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Reads an {@link Inventory} from a data directory by a dry run of the broker's own recovery. */
@@ -49,7 +50,7 @@ final class InventoryScanner {
         if (identity.clusterId().isEmpty() || identity.nodeId().isEmpty() || incarnation < 0) {
             throw unusable(directory, "it records no start of a broker");
         }
-        LogScan found = LogScan.of(store, LogConfig.defaults());
+        LogScan found = LogScan.of(store, LogConfig.defaults(), Map.of());
         // In a dry run this only computes what the broker will report when it next registers.
         long intactSince = life.beginIncarnation(incarnation + 1);
         Condition condition = life.storedSince() > incarnation

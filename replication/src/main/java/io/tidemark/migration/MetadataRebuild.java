@@ -131,7 +131,7 @@ public final class MetadataRebuild {
 
     /**
      * Names topics that were deleted although a broker still has their logs. Brokers delete those logs when they start.
-     * This requires consent.
+     * Running brokers quarantine them instead. This requires consent.
      *
      * @param topicIds their ids
      * @return the changed copy

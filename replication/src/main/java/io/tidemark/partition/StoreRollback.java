@@ -14,13 +14,4 @@ public final class StoreRollback {
     public static String message(String evidence) {
         return "the coordination service has gone back in time: " + evidence;
     }
-
-    /** Returns the advice to run a rebuild with the given flags. Omits a URI that may contain a secret. */
-    public static String advice(String store, String flags) {
-        if (store.startsWith("local:")) {
-            return "stop the broker and run `tidemark metadata rebuild --to " + store + " DATA_DIRECTORY`";
-        }
-        String uri = store.matches("[\\w+]+://[\\w.,:/-]+") ? store : "URI";
-        return "run `tidemark metadata rebuild --live --to " + uri + " " + flags + "`";
-    }
 }

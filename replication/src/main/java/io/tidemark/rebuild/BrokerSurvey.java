@@ -7,6 +7,7 @@ import io.tidemark.partition.Replica;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -33,15 +34,23 @@ final class BrokerSurvey {
                         + broker);
             }
         }
-        // A running broker reports under a new incarnation. If another has seen that one, its directory is outdated.
+        // A directory is outdated if a broker has seen the incarnation that it takes for a new one.
         inventories.stream()
                 .flatMap(inventory -> inventory.memory().stream())
                 .flatMap(memory -> memory.brokers().stream())
-                .forEach(seen -> storedIncarnations.merge(seen.broker(), seen.incarnation() + 1, Math::max));
+                .forEach(seen -> storedIncarnations.merge(
+                        seen.broker(), seen.incarnation() + (hasNewIncarnation(seen.broker()) ? 1 : 0), Math::max));
         lost.addAll(storedIncarnations.keySet());
         lost.removeAll(present.keySet());
         lost.removeAll(stale.retired());
         lost.addAll(declaredLost);
+    }
+
+    private boolean hasNewIncarnation(int broker) {
+        return Optional.ofNullable(present.get(broker))
+                .flatMap(Inventory::memory)
+                .filter(Inventory.Memory::isNew)
+                .isPresent();
     }
 
     boolean areRunning() {

@@ -23,6 +23,10 @@ final class LogChoice {
     private final Map<Integer, LogSummary> logs = new TreeMap<>();
     private final Optional<PartitionState> known;
     private final long copiesMin;
+
+    /** The logs of the stored ISR and ELR, if enough other logs exist to have committed records without them. */
+    private final List<LogSummary> side;
+
     private final Optional<LogSummary> best;
 
     /**
@@ -35,11 +39,21 @@ final class LogChoice {
     record Tail(int broker, long from, long records, long committed, boolean mayBeAcknowledged, boolean isGivenUp) {}
 
     /** At least {@code copiesMin} of the logs have each committed record. */
-    LogChoice(Map<Integer, LogSummary> all, Optional<PartitionState> known, long copiesMin) {
+    LogChoice(
+            Map<Integer, LogSummary> all,
+            Optional<PartitionState> known,
+            Optional<PartitionState> stored,
+            long copiesMin) {
         logs.putAll(all);
         logs.values().removeIf(log -> log.endOffset() < 0);
         this.known = known;
         this.copiesMin = copiesMin;
+        List<LogSummary> members = logs.entrySet().stream()
+                .filter(log ->
+                        stored.filter(state -> state.entryOf(log.getKey()) >= 0).isPresent())
+                .map(Map.Entry::getValue)
+                .toList();
+        this.side = Math.min(members.size(), logs.size() - members.size()) >= copiesMin ? members : List.of();
         this.best = logs.values().stream()
                 .min(Comparator.<LogSummary>comparingLong(log -> cost(log, Tail::committed))
                         .thenComparingLong(log -> cost(log, Tail::records))
@@ -106,8 +120,28 @@ final class LogChoice {
                 broker, from, log.endOffset() - from, committed, committed > 0 || copies >= copiesMin, isGivenUp);
     }
 
-    /** Returns the offset below which two logs have the same records, as far as both have retained them. */
-    private static long sharedEnd(LogSummary one, LogSummary other) {
+    /**
+     * Returns the offset below which two logs have the same records. If they may be from two sides of a split, an equal
+     * sample must confirm the last epoch that they share, because one side may have deleted the evidence.
+     */
+    private long sharedEnd(LogSummary one, LogSummary other) {
+        long end = firstDifference(one, other);
+        if (side.contains(one) == side.contains(other)) {
+            return end;
+        }
+        long epochStart = Stream.of(one, other)
+                .filter(log -> log.startOffset() < end)
+                .mapToLong(log -> log.epochAt(end - 1).offset())
+                .max()
+                .orElse(end);
+        boolean isConfirmed = one.samples().stream()
+                .anyMatch(sample -> sample.offset() >= epochStart
+                        && sample.offset() < end
+                        && other.samples().contains(sample));
+        return isConfirmed ? end : epochStart;
+    }
+
+    private static long firstDifference(LogSummary one, LogSummary other) {
         long start = Math.max(one.startOffset(), other.startOffset());
         long end = Math.min(one.endOffset(), other.endOffset());
         Stream<Long> otherEpochs = Stream.concat(one.epochs().stream(), other.epochs().stream())

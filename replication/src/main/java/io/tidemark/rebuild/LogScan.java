@@ -15,37 +15,42 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** The logs of a data directory, and the names of those without a readable topic id. */
 public record LogScan(List<LogSummary> logs, List<String> unidentified) {
     /** The position of the checksum in a batch. */
     private static final int CRC = 17;
 
-    /** Opens and closes each log. None may be open. */
-    public static LogScan of(LogStore store, LogConfig config) {
+    /** Opens and closes each log that is not among the open ones. */
+    public static LogScan of(LogStore store, LogConfig config, Map<TopicPartition, Log> open) {
         LogScan found = new LogScan(new ArrayList<>(), new ArrayList<>());
         for (TopicPartition name : store.existing()) {
             store.topicIdOf(name)
                     .ifPresentOrElse(
-                            topicId -> found.logs.add(summarize(store, name, topicId, config)),
+                            topicId -> found.logs.add(summarize(store, name, topicId, config, open.get(name))),
                             () -> found.unidentified.add(name.toString()));
         }
         return found;
     }
 
-    private static LogSummary summarize(LogStore store, TopicPartition name, UUID topicId, LogConfig config) {
+    private static LogSummary summarize(
+            LogStore store, TopicPartition name, UUID topicId, LogConfig config, @Nullable Log open) {
         PartitionId id = new PartitionId(topicId, name.partition());
         Optional<ReplicaMetadata> saved = store.replicaMetadata(name)
                 .flatMap(ReplicaMetadata::decode)
                 .filter(metadata -> metadata.topic().topicId().equals(topicId)
                         && metadata.topic().name().equals(name.topic()));
-        try (Log log = store.openReplica(name, topicId, config, () -> Log.NO_OFFSET)) {
+        try (Log opened = open == null ? store.openReplica(name, topicId, config, () -> Log.NO_OFFSET) : null) {
+            Log log = open == null ? Objects.requireNonNull(opened) : open;
             List<EpochStart> epochs = epochs(log);
-            long lost = log.recoveryReport().lostOffsets();
+            long lost = open == null ? log.recoveryReport().lostOffsets() : 0;
             return new LogSummary(
                     name.topic(),
                     id,
@@ -79,21 +84,27 @@ public record LogScan(List<LogSummary> logs, List<String> unidentified) {
     }
 
     /**
-     * Samples the last batch, and offsets that a longer replica samples too: the first of each epoch, and in the last
-     * two epochs those at doubling distances from it. A producer may have sent its first batches to both leaders.
+     * Samples offsets that another replica samples too: the first of each epoch, those at growing distances from the
+     * start of the last two epochs, and round ones at growing distances from the end. A producer may have sent its
+     * first batches to both leaders, and retention may have deleted them.
      */
     private static List<Sample> samples(Log log, List<EpochStart> epochs) {
-        NavigableSet<Long> offsets = new TreeSet<>(List.of(log.logEndOffset() - 1));
+        NavigableSet<Long> offsets = new TreeSet<>();
+        long last = log.logEndOffset() - 1;
+        for (long step = 1; step > 0 && step <= last + 1 - log.logStartOffset(); step *= 4) {
+            offsets.add(last / step * step);
+            offsets.add(last / step * step - step);
+        }
         epochs.forEach(start -> offsets.add(start.offset()));
         for (EpochStart start : epochs.subList(Math.max(0, epochs.size() - 2), epochs.size())) {
             long length = log.endOffsetForEpoch(start.epoch()).endOffset() - start.offset();
-            for (long distance = 1; distance < length; distance *= 2) {
+            for (long distance = 1; distance < length; distance *= 4) {
                 offsets.add(start.offset() + distance);
             }
         }
         List<Sample> samples = new ArrayList<>();
         // Each replica compacts by itself, so only whole batches are comparable.
-        for (long offset : offsets.tailSet(Math.max(log.logStartOffset(), log.cleanedOffset()))) {
+        for (long offset : offsets.tailSet(log.logStartOffset())) {
             log.forEachBatch(offset, offset + 1, batch -> {
                 if (batch.recordCount() == batch.nextOffset() - batch.baseOffset()) {
                     samples.add(new Sample(offset, batch.buffer().getInt(batch.index() + CRC, ByteOrder.BIG_ENDIAN)));

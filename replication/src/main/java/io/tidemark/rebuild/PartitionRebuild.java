@@ -60,6 +60,7 @@ final class PartitionRebuild {
         this.choice = new LogChoice(
                 logs,
                 used,
+                stored,
                 minIsr()
                         - damage(known.stream().flatMap(state -> state.assignment().stream()))
                                 .size());
@@ -155,7 +156,8 @@ final class PartitionRebuild {
             return isExpected
                             && known.filter(state -> state.adding().contains(broker))
                                     .isEmpty()
-                    ? Optional.of("is assigned but has no log")
+                    ? Optional.of("is assigned but has no log (if the topic was deleted, add --deleted-topic "
+                            + topic.topicId() + ")")
                     : Optional.empty();
         }
         return log.problem().isEmpty() ? Optional.empty() : Optional.of("has a corrupt log (" + log.problem() + ")");

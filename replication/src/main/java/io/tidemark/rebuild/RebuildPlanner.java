@@ -159,8 +159,15 @@ public final class RebuildPlanner {
                 MetadataJson.encode(new Tombstone(topic.id(), topic.name(), nowMs)));
     }
 
+    private void quarantine(int broker, PartitionId id) {
+        diverged.computeIfAbsent(broker, first -> new StringJoiner("\n")).add(id.toString());
+    }
+
     private void declareDeleted(UUID id, @Nullable TopicSurvey topic, long nowMs) {
-        if (topic != null) {
+        if (topic != null && brokers.areRunning()) {
+            topic.forEachLog((broker, log) -> quarantine(broker, log.id()));
+            risks.add("brokers will quarantine the logs of a topic declared as deleted: " + topic);
+        } else if (topic != null) {
             addTombstone(topic, nowMs);
             risks.add("brokers will delete the logs of a topic declared as deleted: " + topic);
         } else if (!values.containsKey(MetadataKeys.tombstone(id))) {
@@ -178,8 +185,8 @@ public final class RebuildPlanner {
         for (TopicSurvey topic : byHasLogs.getOrDefault(true, List.of())) {
             TopicSurvey other = selected.put(topic.name(), topic);
             if (other != null) {
-                conflicts.add("two topics have one name, because a broker missed a deletion: (" + other + ") and ("
-                        + topic + "); give the id of the older one with --deleted-topic");
+                conflicts.add("two topics have one name: (" + other + ") and (" + topic
+                        + "); name the one to give up with --deleted-topic");
             }
         }
         boolean mayLackLogs = !brokers.lost().isEmpty()
@@ -207,8 +214,7 @@ public final class RebuildPlanner {
             partitions.add(new Plan.Partition(topic.name(), id, state, partition.endOffset()));
             partition.replicas().forEach(needed::add);
             for (int broker : partition.diverged()) {
-                diverged.computeIfAbsent(broker, first -> new StringJoiner("\n"))
-                        .add(name);
+                quarantine(broker, id);
                 warnings.add(name + ": the log of broker " + broker + " has diverged; that broker keeps it in a"
                         + " directory whose name ends with -stray, and copies the chosen log");
             }

@@ -121,6 +121,7 @@ public record RepairSteps(Store store, Entry marker) {
         return store.readAll().thenApply(entries -> {
             if (!Objects.equals(marker, entries.get(CLUSTER_ID)) || reports.isEmpty()) {
                 throw new MoveFailure("no broker has reported yet, or the repair has advanced meanwhile: store=" + store
+                        + ", clusterId=" + clusterId()
                         + "; start the brokers, and run the command again if they stay fenced");
             }
             List<Inventory> inventories = new ArrayList<>();

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /** Collects the logs of one topic id and derives the topic state from them. Pure. */
@@ -54,6 +55,10 @@ final class TopicSurvey {
 
     Map<Integer, LogSummary> logsOf(int partition) {
         return partitions.getOrDefault(partition, Map.of());
+    }
+
+    void forEachLog(BiConsumer<Integer, LogSummary> action) {
+        partitions.values().forEach(logs -> logs.forEach(action));
     }
 
     private Stream<LogSummary> logs() {
@@ -100,7 +105,11 @@ final class TopicSurvey {
 
     @Override
     public String toString() {
-        return "topic=" + name + ", topicId=" + id + ", brokers="
+        long offsets = partitions.values().stream()
+                .mapToLong(logs ->
+                        logs.values().stream().mapToLong(LogSummary::endOffset).reduce(0, Math::max))
+                .sum();
+        return "topic=" + name + ", topicId=" + id + ", offsets=" + offsets + ", brokers="
                 + partitions.values().stream()
                         .flatMap(logs -> logs.keySet().stream())
                         .distinct()

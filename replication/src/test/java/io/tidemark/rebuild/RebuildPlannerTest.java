@@ -207,6 +207,23 @@ class RebuildPlannerTest {
     }
 
     @Test
+    void shouldNeedConsentIfOneSideOfASplitHasDeletedTheEvidence() {
+        PartitionState alone = STATE.withMinIsr(1).withLeader(TWO, List.of(TWO), List.of());
+        store.put(STATE_KEY, MetadataJson.encode(alone));
+        samples = List.of(new Inventory.Sample(0, 1));
+        Inventory first = broker(1, log(3, 3, new EpochStart(1, 0)));
+        assertEquals(
+                List.of(),
+                plan(first, broker(2, log(5, 5, new EpochStart(1, 0)))).risks());
+        samples = List.of();
+
+        assertEquals(
+                1,
+                plan(first, broker(2, log(5, 5, new EpochStart(1, 3)))).risks().size());
+        assertEquals(1, plan(first, broker(2, log(3, 3))).risks().size());
+    }
+
+    @Test
     void shouldKeepItsChoiceInASecondRebuild() {
         Inventory[] sides = {broker(1, log(90, 90, FIRST)), broker(2, log(45, 45, FIRST, new EpochStart(3, 40)))};
         store.putAll(plan(sides).values());

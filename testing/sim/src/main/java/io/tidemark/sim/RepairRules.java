@@ -103,7 +103,9 @@ final class RepairRules {
         cluster.world().trace().line("partition " + model.partition + ": " + next);
         boolean wasComplete = !model.awaitsLoss();
         SeenRecord before = Objects.requireNonNull(model.store(next));
-        if (next.leaderEpoch() <= before.leaderEpoch() || next.partitionEpoch() <= before.partitionEpoch()) {
+        boolean wasLed = before.leader().broker() >= 0;
+        if (wasLed
+                && (next.leaderEpoch() <= before.leaderEpoch() || next.partitionEpoch() <= before.partitionEpoch())) {
             throw new SimViolation("C-10", "a repair repeats epochs: before=[" + before + "], next=[" + next + "]");
         }
         for (SimBroker broker : cluster.brokers()) {

@@ -38,6 +38,18 @@ final class RestoreScenarios {
         awaitReason(scenario, scenario.leader(), "--lost-broker " + spare.id);
     }
 
+    /** The store lists only one broker, like a backup from before the others joined. */
+    @Setup(replicationFactor = 1, minIsr = 1)
+    void shouldWaitForBrokersThatOnlyADiskRemembers(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1"));
+        SimBroker leader = scenario.leader();
+        backup.entries().keySet().removeIf(key -> key.path().matches("/brokers/incarnations/[^" + leader.id + "]"));
+        scenario.cluster.brokers().forEach(scenario::kill);
+        restoreRunningCluster(scenario, backup);
+        scenario.start(leader);
+        awaitReason(scenario, leader, "waits for brokers");
+    }
+
     /** The sessions survive, and the broker without a replica has no evidence. */
     @Setup(replicationFactor = 2)
     void shouldCallRegisteredBrokersIntoARepair(Scenario scenario) {

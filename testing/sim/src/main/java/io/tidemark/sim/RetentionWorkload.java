@@ -164,7 +164,7 @@ final class RetentionWorkload extends SimProcess {
     }
 
     SimBroker leader() {
-        return cluster.broker(state().leader().broker());
+        return cluster.broker(Math.max(1, state().leader().broker()));
     }
 
     boolean isInSync(SimBroker broker) {

@@ -11,7 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.partition.StoreRollback;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +35,21 @@ final class RestoreScenariosTest {
     void shouldNeedNoConsentForANewDiskIfMinIsrCoversIt(Scenario scenario) {
         restoreWithNewDisk(scenario);
         awaitRepair(scenario);
+        assertEquals(-1, scenario.record().lossEpoch());
+    }
+
+    @Test
+    void shouldRepairAlthoughOneDiskAcceptsNoNewIncarnation(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1"));
+        scenario.replica(0, scenario.leader())
+                .disk()
+                .failAll(
+                        FaultyFileSystem.Call.FORCE,
+                        file -> file.toString().contains("tidemark.properties"),
+                        new IOException("injected"));
+        restoreRunningCluster(scenario, backup);
+        awaitRepair(scenario);
+        scenario.commit(5);
         assertEquals(-1, scenario.record().lossEpoch());
     }
 

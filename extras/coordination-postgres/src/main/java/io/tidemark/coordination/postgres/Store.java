@@ -249,8 +249,9 @@ final class Store {
             if (hadTables) {
                 // Creating them would disturb a restore that is in progress.
                 throw new CoordinationException(
-                        "the tidemark tables have disappeared from PostgreSQL; finish restoring them, or stop all"
-                                + " brokers and run `tidemark metadata rebuild`",
+                        "the tidemark tables have disappeared from PostgreSQL; finish restoring them, or run"
+                                + " `tidemark metadata rebuild --live --to URI --cluster-id ID` with the id in a"
+                                + " broker's meta.properties",
                         failure);
             }
             throw Tables.create(link, location.schema(), failure);

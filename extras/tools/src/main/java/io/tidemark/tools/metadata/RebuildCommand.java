@@ -67,7 +67,8 @@ final class RebuildCommand extends Subcommand implements Runnable {
             names = "--deleted-topic",
             split = ",",
             paramLabel = "ID",
-            description = "The id of a deleted topic whose logs a broker still has. It will delete them.")
+            description = "The id of a deleted topic whose logs a broker still has. It will delete them,"
+                    + " or with --live quarantine them.")
     private List<UUID> deletedTopics = new ArrayList<>();
 
     @Mixin
