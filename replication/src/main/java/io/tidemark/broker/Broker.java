@@ -89,9 +89,6 @@ public final class Broker implements AutoCloseable {
      * coordination client, selected by the scheme of {@link BrokerConfig#coordination}. With {@code local:} it forms a
      * single-broker cluster and stores the metadata in its data directory.
      *
-     * <p>If the coordination store has gone back in time, the brokers repair it together. Unless they finish within
-     * three seconds, this returns a {@code FENCED} broker, whose {@link #health} says what it waits for.
-     *
      * <p>If the repair of a restored coordination store takes more than 3 seconds, this returns a {@code FENCED}
      * broker. Its {@link #state} gives the reason, and it registers when the repair ends.
      *

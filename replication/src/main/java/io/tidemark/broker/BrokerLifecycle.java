@@ -163,15 +163,7 @@ final class BrokerLifecycle {
                     dependencies.epochClock()));
             startKafka(kafka, conductor, deadlineNs);
         }
-        conductorThread = startAgent(
-                threadName("conductor"),
-                conductor,
-                new ParkIdle(count -> {
-                    if (count <= 0) {
-                        conductor.park();
-                    }
-                }),
-                errorsOf("the conductor", conductor::fail));
+        startConductor(conductor);
         awaitStarted(conductor, deadlineNs);
         checkStart();
         return created.advertisedPort();
@@ -183,6 +175,18 @@ final class BrokerLifecycle {
         if (kafka != null) {
             kafka.startServing();
         }
+    }
+
+    private void startConductor(ConductorAgent conductor) {
+        conductorThread = startAgent(
+                threadName("conductor"),
+                conductor,
+                new ParkIdle(count -> {
+                    if (count <= 0) {
+                        conductor.park();
+                    }
+                }),
+                errorsOf("the conductor", conductor::fail));
     }
 
     /** Runs early, so that health checks get a reply during recovery. */

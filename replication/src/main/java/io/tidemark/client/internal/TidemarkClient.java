@@ -222,9 +222,9 @@ public final class TidemarkClient implements Client {
         agent.onFailure(Objects.requireNonNull(listener, "listener"));
     }
 
-    /** Makes waiting sends fail early while the condition holds; see {@link ClientAgent#brokerWaitsForPool}. */
+    /** Makes waiting sends fail early while the condition holds. */
     public void watchPool(BooleanSupplier brokerWaitsForPool) {
-        agent.watchPool(brokerWaitsForPool);
+        agent.cluster().watchPool(brokerWaitsForPool);
     }
 
     ClientAgent agent() {

@@ -26,7 +26,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -125,7 +124,6 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private @Nullable Context context;
     private @Nullable Throwable shortage;
     private @Nullable BrokerDiscovery discovery;
-    private volatile BooleanSupplier brokerWaitsForPool = () -> false;
     private long deadlinesAtNs;
     private long parkNs = PARK_IDLE_NS;
 
@@ -146,16 +144,6 @@ public final class ClientAgent implements Agent, IdleStrategy {
     /** Enables finding brokers again after all known addresses have failed. Thread-safe. */
     public void discoverWith(BrokerDiscovery source) {
         execute(() -> discovery = source);
-    }
-
-    /** Sets the source of {@link #brokerWaitsForPool}. Thread-safe. */
-    public void watchPool(BooleanSupplier source) {
-        brokerWaitsForPool = source;
-    }
-
-    /** Returns whether the broker in this process needs a database connection that this client's callers may hold. */
-    public boolean brokerWaitsForPool() {
-        return brokerWaitsForPool.getAsBoolean();
     }
 
     public ClientMetrics metrics() {

@@ -4,6 +4,7 @@ import io.tidemark.security.Principal;
 import io.tidemark.text.LogText;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,6 +19,7 @@ public final class ClusterBinding {
 
     private final Map<HostPort, String> foreignIds = new LinkedHashMap<>();
     private String clusterId = "";
+    private volatile BooleanSupplier brokerWaitsForPool = () -> false;
     private volatile String warning = "";
     private volatile Principal principal = Principal.ANONYMOUS;
 
@@ -85,5 +87,15 @@ public final class ClusterBinding {
     private String describe(HostPort address) {
         return "the broker belongs to another cluster: address=" + address + ", brokerClusterId="
                 + foreignIds.get(address) + ", clientClusterId=" + clusterId;
+    }
+
+    /** Sets the source of {@link #brokerWaitsForPool}. Thread-safe. */
+    public void watchPool(BooleanSupplier source) {
+        brokerWaitsForPool = source;
+    }
+
+    /** Returns whether the broker in this process needs a database connection that this client's callers may hold. */
+    public boolean brokerWaitsForPool() {
+        return brokerWaitsForPool.getAsBoolean();
     }
 }

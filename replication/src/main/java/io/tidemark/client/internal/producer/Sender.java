@@ -434,7 +434,7 @@ final class Sender {
             // The topic may have been recreated.
             metadata.refresh();
         }
-        final long earlyNs = agent.brokerWaitsForPool() ? Retries.earlyForPoolNs(config) : 0;
+        final long earlyNs = agent.cluster().brokerWaitsForPool() ? Retries.earlyForPoolNs(config) : 0;
         do {
             for (ProducerBatch batch : queue.window()) {
                 final boolean isOver = Deadlines.passed(nowNs + earlyNs, batch.deadlineNs())
