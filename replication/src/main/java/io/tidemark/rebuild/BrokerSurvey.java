@@ -53,6 +53,11 @@ final class BrokerSurvey {
                 .isPresent();
     }
 
+    /** Returns the highest incarnation that the store or a running broker knows, or 0. */
+    long lastSeen(int broker) {
+        return storedIncarnations.getOrDefault(broker, 0L);
+    }
+
     boolean areRunning() {
         return present.values().stream()
                 .allMatch(inventory -> inventory.memory().isPresent());
@@ -94,7 +99,7 @@ final class BrokerSurvey {
 
     /** No margin is added: a broker that finds a higher number takes its directory for an old copy. */
     long incarnation(int broker) {
-        return Math.max(inventory(broker).incarnation(), storedIncarnations.getOrDefault(broker, 0L));
+        return Math.max(inventory(broker).incarnation(), lastSeen(broker));
     }
 
     /**

@@ -98,8 +98,11 @@ public final class RebuildPlanner {
                 logs.toString().getBytes(UTF_8)));
         Set<Integer> absent = new TreeSet<>(needed);
         absent.removeAll(brokers.present());
-        // If such a broker returns with its logs, it finds a rollback, and its logs are compared too.
-        absent.forEach(broker -> values.put(MetadataKeys.brokerCheckpoint(broker), MetadataJson.encodeNumber(0)));
+        for (int broker : absent) {
+            values.put(MetadataKeys.brokerIncarnation(broker), MetadataJson.encodeNumber(brokers.lastSeen(broker)));
+            // If it returns with its logs, it finds a rollback, and its logs are compared too.
+            values.put(MetadataKeys.brokerCheckpoint(broker), MetadataJson.encodeNumber(0));
+        }
         absent.addAll(brokers.lost());
         absent.removeAll(lostBrokers);
         return new Plan(values, List.copyOf(partitions), List.copyOf(warnings), List.copyOf(risks), conflicts, absent);

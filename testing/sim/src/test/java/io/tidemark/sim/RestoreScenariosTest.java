@@ -71,6 +71,23 @@ final class RestoreScenariosTest {
         scenario.commit(5);
     }
 
+    @Test
+    void shouldNotRepeatAnIncarnationOfALostBroker(Scenario scenario) {
+        SimBroker lost = scenario.replica(0, scenario.leader());
+        StoreBackup backup = backUpBefore(scenario, () -> {
+            scenario.kill(lost);
+            scenario.restart(lost);
+        });
+        scenario.kill(lost);
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, scenario.leader(), "--lost-broker " + lost.id + " ");
+        RestoreFaults.decide(scenario.cluster, Set.of(lost.id));
+
+        scenario.replaceDisk(lost);
+
+        assertEquals(3, scenario.cluster.oracle().lastIncarnation(lost.id).incarnation());
+    }
+
     /** Broker 1 writes the result. */
     @Test
     @Tag("slow")

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The cluster id that a client is bound to, and the addresses at which it found another cluster. Owned by the client's
- * thread; {@link #warning()} is for any thread.
+ * thread; {@link #warning()} and the methods about the pool are for any thread.
  */
 public final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
