@@ -24,7 +24,6 @@ module tidemark.replication {
     exports io.tidemark.conductor to io.tidemark.kafka;
     exports io.tidemark.controller to io.tidemark.kafka;
     exports io.tidemark.fetch to io.tidemark.kafka;
-    exports io.tidemark.image to io.tidemark.kafka;
     exports io.tidemark.partition to io.tidemark.kafka;
     exports io.tidemark.pipeline.context to io.tidemark.kafka;
     exports io.tidemark.security.internal to io.tidemark.kafka;
@@ -33,6 +32,7 @@ module tidemark.replication {
     exports io.tidemark.wire.sbe to io.tidemark.kafka;
 
     // For the Kafka listener and the Spring Boot starter.
+    exports io.tidemark.image to io.tidemark.kafka, io.tidemark.spring;
     exports io.tidemark.text to io.tidemark.kafka, io.tidemark.spring;
 
     // For the Spring Boot starter.
