@@ -306,7 +306,7 @@ final class Scenario implements AutoCloseable {
 
     /** Restarts controllers until the leader is one, so that no other broker reports states to it. */
     SimBroker leadAsTheController() {
-        for (int i = 0; i < 5 && leader() != controller(); i++) {
+        for (int i = 0; i < 20 && leader() != controller(); i++) {
             SimBroker controller = controller();
             replaceController(controller);
             runFor(SECOND_NS);
