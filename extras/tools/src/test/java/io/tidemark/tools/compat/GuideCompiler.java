@@ -35,6 +35,7 @@ final class GuideCompiler {
             "[pP]ort\\([1-9]\\d*\\)"));
 
     private static final String IMPORTS = """
+            import static java.nio.charset.StandardCharsets.UTF_8;
             import static org.junit.jupiter.api.Assertions.*;
             import com.fasterxml.jackson.core.type.TypeReference;
             import com.fasterxml.jackson.databind.ObjectMapper;
