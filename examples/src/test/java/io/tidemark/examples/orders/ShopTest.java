@@ -29,8 +29,7 @@ final class ShopTest {
         String source = Files.readString(Path.of("src/main/java/io/tidemark/examples/orders/OrderService.java"));
         String service = source.substring(source.indexOf("@Service"));
 
-        assertTrue(
-                Files.readString(Path.of("../docs/guide/spring-listeners.md")).contains(service));
+        assertTrue(Files.readString(Path.of("../docs/guide/spring-boot.md")).contains(service));
         assertTrue(service.lines().filter(line -> !line.isBlank()).count() <= 15, service);
     }
 }
