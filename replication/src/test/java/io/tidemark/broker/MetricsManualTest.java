@@ -21,10 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MetricsManualTest {
     @Test
     void shouldListEveryMetricWithItsTypeAndLabels() throws IOException {
-        List<String> documented = Files.readAllLines(Path.of("../docs/operations/monitoring.md")).stream()
-                .dropWhile(line -> !line.equals("## Metrics"))
-                .skip(1)
-                .takeWhile(line -> !line.startsWith("## "))
+        List<String> documented = Files.readAllLines(Path.of("../docs/reference/metrics.md")).stream()
                 .filter(line -> line.startsWith("| `"))
                 .map(line -> line.substring(0, line.lastIndexOf(" | ")))
                 .sorted()

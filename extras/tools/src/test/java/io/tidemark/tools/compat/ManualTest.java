@@ -65,7 +65,7 @@ final class ManualTest {
 
         assertEquals(
                 new TreeSet<>(find("(?m)^counter (.+)", names)),
-                firstColumn(find("(?s)## Failures(.*)## Clients", page("operations/monitoring.md"))
+                firstColumn(find("(?s)## Failures(.*)## Clients", page("reference/metrics.md"))
                         .get(0)));
         assertEquals(commands, firstColumn(page("reference/cli.md")));
     }
