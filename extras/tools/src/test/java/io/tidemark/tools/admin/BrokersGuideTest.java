@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/operations/brokers.md. The brokers run in this JVM. */
+/** Runs the commands that move replicas in docs/operations/routine.md and topics.md. The brokers run in this JVM. */
 @Tag("slow")
 @Tag("long")
 class BrokersGuideTest {
@@ -55,60 +55,60 @@ class BrokersGuideTest {
 
     @Test
     void shouldKeepRecordsAndOffsetsThroughEveryProcedure() throws IOException {
-        List.of(3, 1, 2).forEach(this::start);
-        try (Client client = Client.connect(brokers.get(3).address())) {
+        List.of(1, 2, 3).forEach(this::start);
+        try (Client client = Client.connect(brokers.get(1).address())) {
             Admin admin = client.admin();
             admin.createTopic("orders", PARTITIONS, 3);
             var offsets = Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(1));
             admin.alterConsumerGroupOffsets("g", offsets);
             check(client, Set.of(1, 2, 3));
-            follow("Add a broker");
+            start(4);
+            follow("routine.md", "Add a broker");
             check(client, Set.of(1, 2, 3, 4));
 
-            String plan = run("cluster drain 1 --dry-run --json", 0).out();
+            String plan = run("cluster drain 4 --dry-run --json", 0).out();
             assertEquals(
                     List.of(),
                     AdminInboxJson.reassignments("plan", plan.getBytes(UTF_8)).problems());
             assertTrue(run("cluster drain 1 2", 1).err().contains("too few brokers"));
-            follow("Retire a broker");
-            assertTrue(run("cluster describe --json", 0).out().contains("\"draining\":[],\"retired\":[1]"));
-            brokers.remove(1).close();
-            check(client, Set.of(2, 3, 4));
+            follow("routine.md", "Retire a broker");
+            assertTrue(run("cluster describe --json", 0).out().contains("\"draining\":[],\"retired\":[4]"));
+            brokers.remove(4).close();
+            check(client, Set.of(1, 2, 3));
 
-            brokers.remove(2).close();
-            follow("Replace a broker");
-            follow("Change the replication factor");
-            check(client, Set.of(3, 4, 5));
+            brokers.remove(3).close();
+            start(5);
+            follow("routine.md", "Replace a broker");
+            follow("topics.md", "Change the replication factor");
+            check(client, Set.of(1, 2, 5));
             run("topic alter orders --replication-factor 1", 1);
             run("topic alter orders --replication-factor 1 --config min.isr=1", 0);
             run("topic alter orders --config min.isr=2 --dry-run", 2);
-            run("cluster drain 3 --cancel", 0);
+            run("cluster drain 1 --cancel", 0);
             Await.until(() -> "one replica", () -> admin.describeTopic("orders").replicationFactor() == 1);
             assertEquals(offsets, admin.listConsumerGroupOffsets("g"));
             assertTrue(admin.replicationThrottle().isEmpty());
         }
     }
 
-    private void follow(String heading) throws IOException {
-        List<String> commands = Files.readAllLines(Path.of("../../docs/operations/brokers.md")).stream()
-                .dropWhile(line -> !line.equals("## " + heading))
+    /** Leaves out the TLS settings and the commands for ZooKeeper members, because this cluster has neither. */
+    private void follow(String page, String heading) throws IOException {
+        List<String> commands = Files.readAllLines(Path.of("../../docs/operations", page)).stream()
+                .dropWhile(line -> !line.endsWith("# " + heading))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("#"))
-                .filter(line -> line.startsWith("tidemark "))
+                .map(line -> line.strip().replace(" $ADMIN", ""))
+                .filter(line -> line.startsWith("tidemark ") && !line.startsWith("tidemark coordination "))
                 .map(line -> line.substring("tidemark ".length()))
                 .toList();
         assertFalse(commands.isEmpty(), heading);
         for (String command : commands) {
-            if (command.startsWith("broker --id ")) {
-                start(Integer.parseInt(command.split(" ", -1)[2]));
-            } else {
-                run(command, 0);
-            }
+            run(command, 0);
         }
     }
 
     private CommandRun run(String command, int exitCode) {
-        CommandRun run = CommandRun.of((command + " --brokers " + brokers.get(3).address()).split(" "));
+        CommandRun run = CommandRun.of((command + " --brokers " + brokers.get(1).address()).split(" "));
         assertEquals(exitCode, run.exitCode(), run.describe());
         return run;
     }

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands and checks the claims of docs/operations/backup.md on real servers. */
+/** Runs the commands and checks the claims of docs/operations/backup.md and live-move.md on real servers. */
 @Tag("slow")
 @Tag("long")
 class BackupGuideTest {
@@ -67,18 +67,18 @@ class BackupGuideTest {
     @Test
     void shouldKeepEveryRecordThroughMovesARebuildAndARestore() throws Exception {
         writeAndReadAll(3, servers.zk("/tidemark"));
-        follow("Back up");
-        follow("Change the back end");
+        follow("backup.md", "Back up the metadata");
+        follow("live-move.md", "Move a stopped cluster");
         String rejection = assertThrows(BrokerStartException.class, () -> start(1, servers.zk("/tidemark")))
                 .toString();
         assertTrue(rejection.contains("movedTo=" + servers.etcd("/tidemark")), rejection);
         writeAndReadAll(3, servers.etcd("/tidemark"));
-        follow("Move back");
+        follow("live-move.md", "Move back");
         writeAndReadAll(3, servers.zk("/tidemark"));
         servers.loseZooKeeper();
-        follow("Rebuild a lost store");
+        follow("backup.md", "Rebuild a lost store");
         writeAndReadAll(3, servers.zk("/tidemark"));
-        follow("Restore");
+        follow("backup.md", "Restore the metadata");
         writeAndReadAll(3, servers.etcd("/restored"));
     }
 
@@ -98,7 +98,7 @@ class BackupGuideTest {
         assertSucceeds(move(data + "/coordination", "local:" + root.resolve("new"), "--dry-run"));
         assertFalse(Files.exists(root.resolve("new")));
 
-        follow("From a single broker");
+        follow("live-move.md", "From a single broker");
         assertThrows(BrokerStartException.class, () -> start(1, "local:"));
         writeAndReadAll(1, servers.etcd("/tidemark"));
         assertSucceeds(move(servers.etcd("/tidemark"), a, "--to-credentials-file", alice));
@@ -173,8 +173,8 @@ class BackupGuideTest {
     }
 
     /** Runs the commands below a heading, with this test's servers and directories. */
-    private void follow(String heading) throws IOException {
-        List<String> commands = Files.readAllLines(Path.of("../../docs/operations/backup.md")).stream()
+    private void follow(String page, String heading) throws IOException {
+        List<String> commands = Files.readAllLines(Path.of("../../docs/operations", page)).stream()
                 .dropWhile(line -> !line.endsWith("# " + heading))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("#"))
