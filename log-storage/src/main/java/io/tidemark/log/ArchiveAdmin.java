@@ -72,6 +72,12 @@ public final class ArchiveAdmin {
      *
      * <p>After {@link #discard}, the archive also drops the records that continue this log.
      *
+     * <p>Dropped objects stay for the grace period. The log uploads its backlog at its next open. It cannot catch up if
+     * the archive starts after its end, or if compaction has removed tombstones after its end. Restore the archive into
+     * an empty directory instead.
+     *
+     * <p>If the other log has deleted records and their grace period has ended, this log starts after them.
+     *
      * @throws WriterFencedException if the directory is a copy whose original is still there, or a copy that would drop
      *     records without {@link #discard}
      */
@@ -99,6 +105,8 @@ public final class ArchiveAdmin {
      * set an empty location.
      *
      * <p>After {@link #discard}, it keeps only the records on the disk, and does not contact the archive.
+     *
+     * <p>The log gets a new id. Downloaded records count as new for {@code retentionAge}.
      *
      * @throws DiskFullException if the records do not fit on the disk
      */

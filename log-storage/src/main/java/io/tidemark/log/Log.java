@@ -76,6 +76,13 @@ import org.jspecify.annotations.Nullable;
  *       #appliedTombstoneLimit}, {@link #inheritTombstoneRemoval}, {@link #replicaRetention}
  *   <li>Disk faults: {@link #retryAllocation}, {@link #suspect}
  * </ul>
+ *
+ * <p><b>A full heap.</b> Maintenance is delayed. An {@link OutOfMemoryError} or {@link StackOverflowError} in a call
+ * leaves no lock or partial batch, but can fail the log.
+ *
+ * <p><b>Interrupts.</b> Calls that do not declare {@link InterruptedException} complete, and the thread's interrupt
+ * flag stays set. An interrupt can fail the log only if the log cannot reopen the interrupted file, because no file
+ * descriptor is free or the directory was moved. {@link RemoteConfig} has the rule for reads from an archive.
  */
 public final class Log implements AutoCloseable {
     /** Indicates the absence of an offset. */
@@ -151,6 +158,8 @@ public final class Log implements AutoCloseable {
      * Opens or creates a standalone log with a single appending thread. The caller must call {@link #maintain()}
      * periodically. Until the log is closed, the directory is locked against other processes and other users in this
      * JVM. For appends from any thread and background maintenance, use {@link #openShared(Path, LogConfig)}.
+     *
+     * <p>Appends take no lock. A write from a thread other than the owner throws {@link IllegalStateException}.
      *
      * @param dir the data directory, created when it is missing
      * @param config settings
@@ -233,6 +242,12 @@ public final class Log implements AutoCloseable {
      * #read(long, int)} skips them. Corrupt files are kept with the suffix {@code .damaged}, so it needs space for a
      * copy of each corrupt segment. After a crash or an error, call it again.
      *
+     * <p>A log with an archive replaces corrupt records from there, and the salvage fails while it cannot read the
+     * archive. A salvage at open is then left for the next open. To salvage without the archive and lose those records,
+     * delete {@code tidemark.remote}. A compacted log takes no record from the archive that could bring back a deleted
+     * key whose tombstone is gone. Lost reader positions return to their values at the last upload, and
+     * {@link LogPositions#FORGOTTEN_READERS} stands for later readers.
+     *
      * @param dir the directory of a standalone log or a {@link LogStore}, or of one log in it. A broker's logs must be
      *     given one by one, and only if no replica is intact
      * @throws StorageException if the directory is in use, is missing or cannot be written
@@ -254,6 +269,9 @@ public final class Log implements AutoCloseable {
      * is downloaded first. The log that wrote the archive is {@linkplain WriterFencedException fenced}; for a copy that
      * leaves it alone, and for progress, see {@link RemoteLog}.
      *
+     * <p>Only the stored settings come back, and the state of {@link #producers()} does not. The log gets a new id, so
+     * it rejects earlier bookmarks of a {@link ReadOnlyTail}.
+     *
      * @param location what the log passed to {@link LogConfig.Builder#remote(String)}
      * @throws RemoteStoreException if the store cannot be reached or has no archive at the location
      * @throws CorruptLogException if an object is missing or corrupt, and then no log is fenced. It looks for every
@@ -274,6 +292,18 @@ public final class Log implements AutoCloseable {
      * <p>After a failure or a crash, the previous backup still opens. The exception is a crash while the files are
      * renamed after a compaction or truncation: the backup then does not open until the next call has completed it.
      *
+     * <p>The backup also has the producer state and the progress of compaction. Its indexes are rebuilt when they are
+     * first needed. The time that records spend in it does not count towards retention. A first backup does not open
+     * until a call has completed it.
+     *
+     * <p>A call needs space beside the previous backup for the new batches, and for the segments that compaction or a
+     * truncation has rewritten. It holds up to 128 segments open, whose space the log's disk frees only once they are
+     * copied. It never deletes a file that Tidemark has not written.
+     *
+     * <p>The call rejects a target inside the log's data directory, and a log whose positions or settings are corrupt.
+     * It also rejects a log that has lost records of the backup through a salvage, a crash or a restore from an older
+     * copy. Keep that backup, and choose an empty directory for the next.
+     *
      * @param dir a missing or empty directory, or a backup of this log or of other logs of its store
      * @throws IllegalArgumentException if the directory holds anything else, such as a backup that has been appended
      *     to, or if this is a broker's log
@@ -287,6 +317,10 @@ public final class Log implements AutoCloseable {
     /**
      * Like {@link #backup(Path)}, for logs that may be closed, or open in any process. It needs only read access to
      * them, and does not flush them. If one log fails, it copies the others before it throws.
+     *
+     * <p>The backup has at least every record that was flushed before the call. The logs of a store are copied one
+     * after the other, so each is from another moment. A log that was deleted from its store stays in the backup.
+     * Delete its directory there, also before you back up a new log of that name.
      *
      * @param source the directory of a standalone log or a {@link LogStore}, or of one log in it
      * @return a report for each log
@@ -370,6 +404,17 @@ public final class Log implements AutoCloseable {
      * Returns whether the log rejects writes because a write or fsync failed, its files were deleted or replaced, or
      * an {@link Error} interrupted a change.
      *
+     * <p>The log notices within {@link LogStoreConfig#checkpointInterval()} that its directory, the lock file or a
+     * segment was deleted or replaced, and writes nothing to the replacement. A closed segment counts as replaced if it
+     * is another file or has another size. The log notices later in these cases:
+     *
+     * <ul>
+     *   <li>A store with more than 4,096 closed segments needs several intervals.
+     *   <li>A log of {@code LogStore.openLog} leaves a replaced closed segment to the scrubber.
+     *   <li>An idle log fails at its next append or retention check.
+     *   <li>A log without maintenance fails at the first flush or close after the interval.
+     * </ul>
+     *
      * @return true until the log is closed and opened again
      */
     public boolean isFailed() {
@@ -449,6 +494,9 @@ public final class Log implements AutoCloseable {
      * or the disk is full. It flushes the log before it waits, and holds no lock meanwhile. Calls that wait are served
      * in order.
      *
+     * <p>A plain append can overtake the waiting calls. A waiting call notices within 100 ms that the log has failed,
+     * or that another process has freed space.
+     *
      * @param timeout longest wait; zero does not wait
      * @throws DiskFullException if there is still no space after the timeout; nothing was stored
      * @throws InvalidBatchException at once, if the record alone exceeds {@link LogStoreConfig#bytesMax()}
@@ -499,6 +547,7 @@ public final class Log implements AutoCloseable {
      * @return the new end offset; unchanged if it was not above {@code offset}
      * @throws DiskFullException if there is no space to record the truncation; nothing was removed
      * @throws StorageException if the log has failed
+     * @throws IllegalStateException if it would remove records whose upload to the archive has begun
      */
     public long truncateTo(long offset) {
         LogContext.requireOffset(offset);
@@ -511,6 +560,7 @@ public final class Log implements AutoCloseable {
      * @param offset 0 or more
      * @throws DiskFullException if there is no space to record the truncation; nothing was removed
      * @throws StorageException if the log has failed
+     * @throws IllegalStateException if the log has an archive, unless the call advances it to the archive's end
      */
     public void truncateFullyAndStartAt(long offset) {
         LogContext.requireOffset(offset);
@@ -594,6 +644,9 @@ public final class Log implements AutoCloseable {
      * Compacts the log now, regardless of the dirty ratio. The active segment is rolled and included unless another
      * thread owns the log. Thread-safe; blocks, and suspends the store's other maintenance until it returns.
      *
+     * <p>A log with an archive compacts only uploaded records. This call therefore uploads first, and throws if the
+     * upload fails.
+     *
      * @return the {@link #cleanedOffset()}
      * @throws IllegalStateException if the cleanup policy does not include compaction, or the log is closed
      * @throws MissingCodecException if a batch needs a codec library that is not on the class path
@@ -639,6 +692,10 @@ public final class Log implements AutoCloseable {
 
     /**
      * Returns the restore point, the lag and the last error of the uploads. Does not wait for the store. Thread-safe.
+     *
+     * <p>If the archive's manifest is corrupt, or is missing and the log cannot safely write it again, uploads keep
+     * retrying and report that here. To repair the archive, copy {@code DIR/log-0/tidemark.remote} to its key
+     * {@code manifest}.
      *
      * @throws IllegalStateException if the log has no archive
      */
@@ -703,6 +760,9 @@ public final class Log implements AutoCloseable {
      * closed without a flush. Cancelling it affects neither the record nor other futures. Callbacks run without the
      * log's locks, on a background thread or one that waits for the future. A slow one delays the later callbacks of
      * this log, and {@link #close()} by up to a second.
+     *
+     * <p>A callback may use the log, close it, and wait for another future of this method. To wait for a combination of
+     * the log's futures, such as {@code allOf}, register the callback with an {@code Async} method.
      *
      * @param offset inclusive, as an append returns it
      * @throws IllegalArgumentException if it is negative, or not below the log end
@@ -870,6 +930,10 @@ public final class Log implements AutoCloseable {
      * Existing leases remain valid. Waits for an append in progress; later appends are rejected. Thread-safe and
      * idempotent: every call returns only when the log can be opened again, even if the thread is interrupted. If it
      * throws an {@link Error}, call it again.
+     *
+     * <p>A log with an archive waits up to 10 s for its last upload, or up to 1 s if uploads are failing. It logs a
+     * warning if the upload has not finished, and the next open continues it. {@link LogStore#close()} uploads its logs
+     * together, and the time that one waits for a thread does not count while others finish.
      *
      * @throws StorageException if not everything could be made durable; the log is closed nevertheless
      */

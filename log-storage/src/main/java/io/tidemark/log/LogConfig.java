@@ -19,6 +19,22 @@ import org.jspecify.annotations.Nullable;
  * For each of these that a configuration does not set explicitly, an existing log keeps its stored value. {@link
  * Log#config()} has the result.
  *
+ * <p>The log reports each change of a stored setting in a warning. If the disk is full, a change applies at once, and
+ * the log stores it when there is space.
+ *
+ * <p>While a log's cleanup policy is <i>unknown</i>, the log deletes and compacts nothing. Every open logs a warning
+ * until one sets {@code cleanupPolicy}. The policy is unknown in these cases:
+ *
+ * <ul>
+ *   <li>The settings file is corrupt, missing or an older copy. {@code retentionAge}, {@code retentionBytes} and
+ *       {@code tombstoneRetention} are then unlimited until they are set again.
+ *   <li>The log has no stored settings, and is a broker's replica.
+ *   <li>The log has no stored settings, and shows a sign of compaction. The signs are a {@code tidemark.cleaner} file,
+ *       an entry in Kafka's {@code cleaner-offset-checkpoint}, an offset without a record, and a batch with Kafka's
+ *       delete horizon. To find the last two, the open reads all batch headers.
+ *   <li>The log has no stored settings, is in a Kafka broker's data directory, and is opened without any setting.
+ * </ul>
+ *
  * @param segmentBytes maximum segment size, {@value #SEGMENT_BYTES_MIN} to {@value #SEGMENT_BYTES_MAX}; default 1 GiB;
  *     applies to new segments. Smaller segments give finer retention and shorter recovery, but more files. A segment
  *     rolls earlier if it is large against the disk or {@code retentionBytes}, or is mostly deleted.
@@ -547,6 +563,11 @@ public record LogConfig(
          * Makes a standalone log upload its records to an archive, from which it can be read and restored. This is
          * permanent. The first open needs the store; later ones do not.
          *
+         * <p>A directory must be outside the log's own. {@link LogStore#reconfigure} cannot change the location. To
+         * move the archive, close the log, and open it with a location that holds nothing yet. That open copies the
+         * records that only the old location has. Or copy all objects yourself first, which you must do for your own
+         * {@link ObjectStore}; the open then fails if an object is missing. The old archive stays as it is.
+         *
          * @param uri a directory, or {@code s3://bucket/prefix} with {@code tidemark-remote-s3}; one for each log
          * @throws IllegalArgumentException if the location is invalid or holds credentials
          */
@@ -555,7 +576,11 @@ public record LogConfig(
             return set("remote");
         }
 
-        /** Like {@link #remote(String)}, with a store that the application closes after the log. */
+        /**
+         * Like {@link #remote(String)}, with a store that the application closes after the log.
+         *
+         * <p>Pass the store at every open.
+         */
         public Builder remote(ObjectStore objectStore) {
             this.store = objectStore;
             return remote(objectStore.location());

@@ -34,6 +34,9 @@ import java.util.regex.Pattern;
  *
  * <p>A name has 1 to 249 characters from {@code A-Z a-z 0-9 . _ -}. Methods throw {@link StorageException} if the
  * positions file cannot be read or written, and {@link IllegalStateException} once the log is closed.
+ *
+ * <p>If the file is corrupt, missing or an older copy, they throw {@link CorruptLogException} until it is restored or
+ * the log is salvaged.
  */
 public final class LogPositions {
     /**
@@ -85,6 +88,10 @@ public final class LogPositions {
     /**
      * Stores a position, which may be lower than the previous one. It and the records below it then survive a power
      * failure. Blocks for several fsyncs. If the write fails, either the old or the new position is stored.
+     *
+     * <p>A truncation may remove records that the latest tail of a name has read. To commit offsets above that
+     * truncation again, open a new tail of that name, or close the old one after the exception has reported the
+     * truncation.
      *
      * @param name the reader's name; a log can have 10,000
      * @param offset the next offset to read, such as {@link LogTail#position()}

@@ -115,6 +115,9 @@ public final class LogTail extends TailLoop implements AutoCloseable {
      * <p>A page that cannot be read causes a {@link StorageException}. If it fails just after the tail has tried it,
      * the JVM throws {@link InternalError} in the reading thread, possibly after that has seen wrong bytes.
      *
+     * <p>Segments that were truncated, compacted or found corrupt are verified again. With
+     * {@code agrona.disable.bounds.checks}, the application's own accesses to the buffer are not checked.
+     *
      * @return this tail
      */
     public LogTail inPlace() {
@@ -384,6 +387,8 @@ public final class LogTail extends TailLoop implements AutoCloseable {
     /**
      * Releases this tail's resources, and makes a waiting or later read throw {@link IllegalStateException}.
      * Thread-safe and idempotent. A record that another thread is reading stays valid until that thread's next call.
+     *
+     * <p>That record's segment stays mapped until then, or until the tail is garbage collected.
      */
     @Override
     public void close() {

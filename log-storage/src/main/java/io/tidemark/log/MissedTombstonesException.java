@@ -6,6 +6,9 @@ package io.tidemark.log;
  *
  * <p>Every read throws until the tail seeks: to the log start after discarding that state, or to {@link #position()} to
  * continue without the deletions.
+ *
+ * <p>Tombstones do not count if they are in the part of the log that was already compacted when the tail was opened, or
+ * at its last seek.
  */
 public final class MissedTombstonesException extends RuntimeException {
     private static final long serialVersionUID = 1L;

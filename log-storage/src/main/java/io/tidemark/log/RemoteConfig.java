@@ -11,6 +11,24 @@ import org.jspecify.annotations.Nullable;
  * The settings of a log's archive; see {@link LogConfig.Builder#remote(String)}. The log stores all but {@code store}
  * and {@code restoreIfEmpty}.
  *
+ * <p><b>Retention.</b> Retention deletes whole objects, and counts their age from their upload. The log start offset is
+ * the first offset in the archive or on the disk, whichever is lower. {@link Log#sizeBytes()} counts only the bytes on
+ * the disk. A compacted log stays on the disk completely. Deleting a log does not delete its archive.
+ *
+ * <p><b>Disk space.</b> Logs with an archive keep at most half of {@link LogStoreConfig#bytesMax()} on the disk. The
+ * other half is for records that wait for their upload. When that is full too, appends throw
+ * {@link SizeLimitException}. The cache of downloads does not count. It takes at most 4,096 files and a quarter of the
+ * free space, and is emptied when appends lack space.
+ *
+ * <p><b>Reads.</b> A read waits for the object store, even beyond the timeout of a tail. An interrupt ends that wait
+ * with {@link RemoteStoreException}. A {@link LogSlice} of downloaded records holds at most 64 KiB or one batch. A
+ * {@link ReadOnlyLog} connects to the stored location itself, and keeps up to 8 MiB of the archive on the heap.
+ *
+ * <p><b>The grace period.</b> A dropped object stays for the period, and up to an hour longer. A change of the wall
+ * clock cannot end the period, and only a running log deletes objects. After the period was shortened, nothing is
+ * deleted early until the longer one has passed once more. To end it sooner, delete the objects below {@code history/}.
+ * The log then deletes the rest within a day.
+ *
  * @param location a directory or a URI such as {@code s3://bucket/prefix}; empty if the log has no archive
  * @param store the application's own client for the location, which the log does not close; null to open one
  * @param localRetentionAge how long uploaded records also stay on the local disk; default {@link LogConfig#FOREVER},

@@ -199,6 +199,10 @@ public final class RemoteLog implements AutoCloseable {
      * It includes the deleted records that are still in their {@linkplain RemoteConfig#remoteGracePeriod grace period},
      * unless they were deleted before the archive reached the offset.
      *
+     * <p>The call fails if the copy would be empty because of a deletion. The running log repairs only the current
+     * state of its archive. If an object of an earlier state is missing, a copy of that state needs
+     * {@link #onCorruption}.
+     *
      * @param endOffset exclusive; {@link Long#MAX_VALUE} for the current records
      * @throws IllegalArgumentException if the archive does not reach the offset, compaction has removed records that
      *     were current at it, or the directory has a log with records
@@ -211,6 +215,13 @@ public final class RemoteLog implements AutoCloseable {
     /**
      * Like {@link #copyTo(Path, long)}, with the log as it was at a time, up to its first record after that time.
      * If the copy lacks records that retention has deleted since, it logs a warning.
+     *
+     * <p>The copy has the start and the settings of that time. Its positions are the last ones uploaded by then, or up
+     * to 5 minutes newer if they change often. A time before the first record is rejected.
+     *
+     * <p>For a time before the grace period, the call fails if {@code deleteRecordsBefore}, a change of the retention
+     * or compaction has removed records of that time, or if none is left. Unchanged retention causes only the warning.
+     * In a compacted log that also deletes, any deletion counts as retention.
      *
      * @throws IllegalArgumentException also if records of that time were deleted or compacted, and their grace period
      *     has passed. The message gives the earliest possible time.

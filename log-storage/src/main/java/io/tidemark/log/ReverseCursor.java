@@ -16,6 +16,9 @@ import org.agrona.collections.Long2LongHashMap;
  * Reads a log from newer records to older ones; see {@link Log#cursorBefore}. It skips what a {@link LogTail} skips,
  * and may skip the records that compaction removes meanwhile. It keeps only copies, so it needs no closing and delays
  * no deletion. Not thread-safe, but may run concurrently with any other use of the log.
+ *
+ * <p>It keeps a copy of about 256 KiB of the log, or of one batch, and up to 1/16 of the heap in decoded records. If
+ * the records of one batch need more than that, it decompresses the batch several times.
  */
 public final class ReverseCursor {
     /** The records of a batch that expands to more than this part of the heap are copied in several passes. */

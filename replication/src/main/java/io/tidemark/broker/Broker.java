@@ -380,6 +380,8 @@ public final class Broker implements AutoCloseable {
      *
      * <p>If another thread is already closing the broker, waits for it. Then waits up to two seconds for the listeners
      * to receive {@code CLOSED}, unless it is called by one of them.
+     *
+     * <p>In {@link ThreadingMode#INVOKER} mode, it does not flush the producers of the embedded clients.
      */
     @Override
     public void close() {

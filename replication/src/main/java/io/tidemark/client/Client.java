@@ -22,6 +22,20 @@ import java.util.Properties;
  * }</pre>
  *
  * <p>Thread-safe.
+ *
+ * <p><b>Interrupts.</b> An interrupt affects at most the interrupted call, and the thread's interrupt flag stays set. A
+ * waiting call throws {@link TidemarkException}, but a seek, commit or admin request may still take effect. A
+ * {@code send} that throws has not sent its record. An interrupted {@code poll} returns no records, and the
+ * {@code close} of a consumer, a listener or the client still closes it.
+ *
+ * <p><b>Errors.</b> The client logs what a callback throws. While the heap is full, the client retries the work for
+ * which it had no memory. A group member may then lose its partitions and join again, and a batch that cannot be
+ * compressed fails with {@code INTERNAL}. An {@link OutOfMemoryError} or {@link StackOverflowError} in the
+ * application's own call leaves the producer or consumer usable, and skips no record. After a stack overflow, the
+ * record of that {@code send} may still be delivered.
+ *
+ * <p><b>Metadata.</b> The client refreshes its metadata every minute, every 5 s while producing, after a retriable
+ * error, and while a reply is more than 250 ms late.
  */
 public interface Client extends AutoCloseable {
     /**
@@ -39,6 +53,19 @@ public interface Client extends AutoCloseable {
      *
      * <p>The client stays bound to the cluster of the first listed address that replies. It sends no request to a
      * broker of another cluster, and names such an address in its log and in the exceptions of calls that time out.
+     *
+     * <p>A bootstrap name or a broker's advertised name may have several IPv4 and IPv6 addresses. Clients and brokers
+     * use the first that replies:
+     *
+     * <ul>
+     *   <li>The next address is tried as soon as one fails, or after 250 ms without a reply. The wait is shorter if the
+     *       connect timeout would not cover all addresses.
+     *   <li>If an address rejects the login, or belongs to another broker or cluster, the next connection starts with
+     *       another address.
+     *   <li>Each new connection resolves the name again, and starts with the address that replied last. The JVM caches
+     *       lookups for {@code networkaddress.cache.ttl}.
+     *   <li>TLS verifies the name, so the certificate at each address must list it.
+     * </ul>
      *
      * @param target comma-separated {@code host:port} bootstrap addresses, of which one must be reachable; or the URI
      *     of the coordination service, from which the addresses are read now and whenever no broker replies
@@ -164,6 +191,8 @@ public interface Client extends AutoCloseable {
      * interrupted, and delays the return by 4 seconds at most. Members of a group get up to 5 more seconds to leave it.
      * Idempotent. Must not be called from a callback. The default method, which serves other implementations, calls
      * {@link #close()}.
+     *
+     * <p>The listeners get 2 more seconds for their commits, and the timeout starts again for the producers.
      *
      * @param timeout the time after which incomplete sends fail with {@link ClientClosedException}; zero or more
      */

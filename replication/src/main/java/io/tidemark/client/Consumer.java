@@ -216,6 +216,9 @@ public interface Consumer extends AutoCloseable {
      * open transaction. If there are such records, {@code sendOffsets} fails until the application has aborted its
      * transaction and called {@link #seekToCommitted}.
      *
+     * <p>After such a failure, it is also enough to poll with every partition back at its committed offset.
+     * Transactions that were open at that rebalance fail in any case.
+     *
      * @throws IllegalStateException if the consumer has no group id, or commits automatically
      */
     default GroupPositions groupPositions() {
@@ -252,6 +255,9 @@ public interface Consumer extends AutoCloseable {
      *
      * <p>Thread-safe, also during a {@code poll} on another thread. It neither moves a position nor waits for records
      * to be polled, and {@link #wakeup()} does not affect it.
+     *
+     * <p>While an in-sync follower is silent, the call waits, like a write. If the partition is idle, that follower
+     * stays in the ISR until its session ends or the other brokers suspect it.
      *
      * @param partitions any partitions, assigned or not; the result is not a snapshot across them
      * @throws NotEnoughReplicasException if an ISR stays below its minimum for {@link ClientConfig#requestTimeout()}
@@ -384,6 +390,8 @@ public interface Consumer extends AutoCloseable {
     /**
      * Finishes commits in flight, leaves the group and releases the buffers. With automatic commits, it first commits
      * all records that polls have returned, processed or not. Idempotent. The client stays open.
+     *
+     * <p>It waits up to 5 s for the commits.
      */
     @Override
     void close();

@@ -18,6 +18,20 @@ import java.util.function.UnaryOperator;
  * }</pre>
  *
  * <p>A listener keeps the JVM alive until it or its client is closed. Thread-safe.
+ *
+ * <p><b>Turns and commits.</b> A worker stays with a partition for 50 ms, and then until its running handler returns.
+ * Then the next partition has its turn. The listener commits every 100 ms, and at a close or a rebalance. If it is
+ * short of memory, it drops the records of partitions that wait for a retry, and fetches them again.
+ *
+ * <p><b>Failures outside the handler.</b> A failed send, an aborted transaction and a rejection by the executor use no
+ * attempt, unless the topic rejects the sent record itself. A send times out after 15 s. The listener tries again after
+ * 50 ms to 5 s, and the third such failure in a row makes the partition stuck. A listener whose polls keep failing for
+ * 3 s is stuck, until none has failed for 15 s. After an error on its own thread, such as a lack of memory, it joins
+ * its group again. The logger {@code io.tidemark.client.Listener} writes at most 20 warnings per listener in 10 s.
+ *
+ * <p><b>Rights.</b> A listener needs {@code read} on its topic and group, and {@code write} on the topics that it sends
+ * to. To create the topic for dead letters or raise its size limit, it needs {@code admin} on that topic. With
+ * transactions, it needs {@code write} on the ids {@code GROUP-*}.
  */
 public interface Listener extends AutoCloseable {
     /** Returns a snapshot of the state. Never blocks. */
@@ -58,6 +72,8 @@ public interface Listener extends AutoCloseable {
     /**
      * Lets running handlers finish within the {@linkplain Builder#stopTimeout stop timeout}, commits, and leaves the
      * group. Idempotent. If a handler calls it, it returns at once, and the listener closes after that handler.
+     *
+     * <p>Committing and leaving take up to 15 s more.
      */
     @Override
     void close();
@@ -82,6 +98,10 @@ public interface Listener extends AutoCloseable {
          * Sets how often a record is tried before it becomes a dead letter. Without dead letters, it then counts as
          * stuck, and the attempts continue.
          *
+         * <p>Anything that a handler throws uses an attempt, unless it is temporary. So does a record of
+         * {@code Message.send} that its topic rejects as too large or invalid. The count starts again when the
+         * partition moves to another listener, except for crashes; see {@link #deadLetters}.
+         *
          * @param count 1 or more
          * @param backoff the pause after the first attempt. It doubles with each further one, up to 30 s. Only the
          *     record's partition waits
@@ -104,6 +124,9 @@ public interface Listener extends AutoCloseable {
          *
          * <p>A rule is given what the handler or the codec has thrown, and each of its causes. Of the rules that match,
          * the one added last decides. A rule that throws does not match.
+         *
+         * <p>The pause starts at the backoff, but at least at 50 ms, and doubles up to 5 s. The partition is stuck
+         * after the third error, or once an attempt that began 3 s ago has failed.
          */
         default Builder<T> temporaryIf(Predicate<? super Throwable> rule) {
             throw Unimplemented.method(Builder.class, "temporaryIf", this);
@@ -124,7 +147,11 @@ public interface Listener extends AutoCloseable {
             return finalIf(type::isInstance);
         }
 
-        /** With false, the new listener is stopped until {@link Listener#start}. Default: true. */
+        /**
+         * With false, the new listener is stopped until {@link Listener#start}. Default: true.
+         *
+         * <p>A stopped listener has no metrics.
+         */
         default Builder<T> autoStart(boolean starts) {
             throw Unimplemented.method(Builder.class, "autoStart", this);
         }
@@ -132,16 +159,36 @@ public interface Listener extends AutoCloseable {
         /**
          * Sends a record to this topic as a {@link DeadLetter} after its last attempt, or at once if it cannot be
          * decoded. The listener creates the topic when it first needs it. By default no record is ever skipped.
+         *
+         * <p>A new topic has one partition, the default replicas, the durability of the listener's topic,
+         * {@code cleanup.policy=none} and the highest size limit. An existing topic keeps its settings, including its
+         * retention. If a dead letter is too large for it, the listener raises its {@code max.message.bytes} and logs
+         * that. The text of the error has at most 2,000 characters.
+         *
+         * <p>A record that kills the process also becomes a dead letter, after at least two crashes at that record.
+         * Losing the membership counts as a crash, and a temporary error resets the count. To notice a crash, the
+         * listener keeps a mark in the metadata of its offsets, which a close or a rebalance removes. An owner that
+         * finds the mark commits before each record for 3 s, unless it handles batches, and then before each of 500
+         * turns.
          */
         Builder<T> deadLetters(String topic);
 
         /**
          * Commits each offset in one transaction with the record's dead letter, or with what its handler has passed
          * to {@link Message#send}. Readers of committed records then see these exactly once.
+         *
+         * <p>The listener commits at the end of each turn, and a turn keeps its worker while its sends wait. The
+         * transactional ids start with the group and {@code -}, and are new for each member. The transaction of a
+         * killed process holds up its partitions for up to 15 s.
          */
         Builder<T> transactional();
 
-        /** Runs the handlers on this executor, which the listener does not shut down. Default: threads of its own. */
+        /**
+         * Runs the handlers on this executor, which the listener does not shut down. Default: threads of its own.
+         *
+         * <p>If the executor runs a handler in the caller's thread, the handler must return within
+         * {@code maxPollInterval}.
+         */
         Builder<T> executor(Executor executor);
 
         /**
@@ -154,6 +201,9 @@ public interface Listener extends AutoCloseable {
          * Changes the settings of the listener's consumer, which by default reads committed records. The listener
          * overrides the group id and automatic commits. An attempt that outlasts {@code maxPollInterval} is reported as
          * stuck, and no longer counts as one of the workers.
+         *
+         * <p>At most 64 spare workers replace those whose attempt has outlasted that time, or has ignored its interrupt
+         * for 1 s. Such attempts keep their share of the memory. By default, a poll has up to 2,000 records.
          */
         Builder<T> consumer(UnaryOperator<ConsumerConfig.Builder> change);
 

@@ -5,6 +5,9 @@ import java.util.Objects;
 /**
  * A committed position in a partition.
  *
+ * <p>For {@code seekToEnd}, a start at the end and {@code alterConsumerGroupOffsets}, the client asks the leader for
+ * the epoch, and waits up to 2 s for the reply.
+ *
  * @param offset the offset of the next record to read, 0 or more
  * @param leaderEpoch the leader epoch of the last record read, used to detect lost records; -1 if unknown
  * @param metadata text that the application stores with the offset; may be empty

@@ -44,6 +44,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An interrupt ends only the wait of the interrupted call, and the interrupt status stays set. Neither an interrupt
  * nor cancelling a future withdraws a record that a send has accepted.
+ *
+ * <p>Threads that wait for memory are served in order within a partition, and partitions take turns. A record that is
+ * larger than {@code bufferBytes} waits until the buffer is empty.
+ *
+ * <p>A batch is filled at most to its topic's {@code max.message.bytes} and {@code segment.bytes}. Just after these
+ * have changed, the broker may reject a batch that was filled under the old limits. Without idempotence, later records
+ * can then overtake the records of that batch.
  */
 public interface Producer extends AutoCloseable {
     /**
@@ -484,6 +491,13 @@ public interface Producer extends AutoCloseable {
      * from a callback. Each can throw {@link ProducerFencedException}, after which the producer can only be closed.
      * After any other {@link TidemarkException}, call {@link #abortTransaction()}.
      *
+     * <p>A transactional producer must be idempotent, with {@link Acks#ALL}, and cannot use {@code appendIf}. The
+     * transaction's timeout counts from its first send, and starts again if the coordinator moves.
+     *
+     * <p>A producer whose idle id has expired continues with a new producer id, at worst after an abort. A producer
+     * that was fenced before the expiry can then take the id again. At the broker's limit on ids, this call fails for a
+     * new id with {@code GROUP_MAX_SIZE_REACHED}, and can be repeated.
+     *
      * @throws IllegalStateException if the producer has no transactional id, or has not ended its last transaction
      */
     default void beginTransaction() {
@@ -492,6 +506,9 @@ public interface Producer extends AutoCloseable {
 
     /**
      * Makes a consumer's positions part of the transaction. Its group gets them if the transaction commits.
+     *
+     * <p>Pass the positions themselves, or a copy from {@link GroupPositions#withOffsets}. With positions that were
+     * serialized, the consumer does not learn of the commit, and the first transaction after each rebalance fails.
      *
      * @param positions from {@link Consumer#groupPositions()}
      * @throws CommitFailedException if the consumer has lost the assignment under which it read the records

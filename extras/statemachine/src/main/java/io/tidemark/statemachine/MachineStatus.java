@@ -74,7 +74,17 @@ public record MachineStatus(
         REPLAYING,
         /** It has caught up, and serves calls. */
         READY,
-        /** It cannot reach its log, or the application blocks it. It continues when that ends. */
+        /**
+         * It cannot reach its log, or the application blocks it. It continues when that ends.
+         *
+         * <p>A host has this state in three cases:
+         *
+         * <ul>
+         *   <li>The log has not replied for 10 s.
+         *   <li>The host is behind, and has applied nothing for its timeout or for 10 s, whichever is longer.
+         *   <li>Commands are waiting for a snapshot because of the broker's size limit.
+         * </ul>
+         */
         UNAVAILABLE,
         /** Its results differ, and it has {@code strictResults}. It still serves calls, but writes no snapshot. */
         DIVERGED,

@@ -65,6 +65,10 @@ public final class Replicated<C, R> implements AutoCloseable {
      * in the order of the calls. Blocks while 16,384 commands or 8 MiB are pending, or more than the host applies in
      * about a second. A stored command does not time out while the host applies the commands before it.
      *
+     * <p>That second is a fifth of {@code timeout} or {@code leaderTimeout}, whichever is shorter, but at least 250 ms.
+     * Until the host has measured its rate, it allows 32 commands. This limit applies only while the host is applying
+     * commands, so an outage of the brokers does not trigger it. It does not apply in a callback.
+     *
      * @return the result, once this host has applied the command. After a failure, {@link
      *     TidemarkException#outcomeUnknown()} says whether the command may have been applied, or still may be. Fails
      *     with {@link BackPressureException} if the call blocked for the timeout, or would block in a callback
@@ -78,6 +82,8 @@ public final class Replicated<C, R> implements AutoCloseable {
      * Like {@link #submit(Object)}, but repeatable: on any host, the same id and command return the first result. Hosts
      * retain the last 100,000 ids and 8 MiB of their results. Beyond that, the future fails with the reason {@code
      * DUPLICATE_SEQUENCE}, and for a command with other bytes with {@code INVALID_REQUEST}. Neither is applied again.
+     *
+     * <p>For both failures, {@link TidemarkException#outcomeUnknown()} is true.
      */
     public CompletableFuture<R> submit(RequestId id, C command) {
         return host.submit(Objects.requireNonNull(id, "id"), Records.NO_TERM, command);
@@ -197,7 +203,15 @@ public final class Replicated<C, R> implements AutoCloseable {
         return host.monitor.status();
     }
 
-    /** Returns the {@link #status()} as metrics named {@code machine.*}, with the name in the label {@code machine}. */
+    /**
+     * Returns the {@link #status()} as metrics named {@code machine.*}, with the name in the label {@code machine}.
+     *
+     * <p>The gauges {@code ready}, {@code diverged}, {@code stopped} and {@code leader} are 1 or 0, and
+     * {@code diverged} follows {@link MachineStatus#resultsDiffer()}. The other gauges are {@code term},
+     * {@code version}, {@code applied.offset}, {@code lag} in records, {@code commands.pending}, {@code reads.pending},
+     * {@code log.bytes}, {@code snapshot.offset} and {@code snapshot.age.ms}. A term, offset or age is -1 if there is
+     * none. {@code snapshot.failures} is a counter.
+     */
     public List<Metric> metrics() {
         return HostMonitor.metrics(status());
     }
@@ -241,13 +255,22 @@ public final class Replicated<C, R> implements AutoCloseable {
         /**
          * Sets the replication factor of new topics, and the minimum for existing ones. The first start waits for that
          * many brokers. Default 3; on a broker with {@code local:}, the topics grow to 3 as brokers join.
+         *
+         * <p>The min ISR of new topics is a majority of the count.
          */
         public Builder replicas(int count) {
             replicas = (int) positive("replicas", count);
             return this;
         }
 
-        /** Sets the durability of new topics, and the minimum for existing ones. Default {@code FSYNCED}. */
+        /**
+         * Sets the durability of new topics, and the minimum for existing ones. Default {@code FSYNCED}.
+         *
+         * <p>With {@code REPLICATED}, a command completes before the fsync. If a topic is fsynced and has no
+         * {@code recovery.quorum}, the host sets that key to {@code majority}, or logs a warning if it is not allowed
+         * to. If a topic has that key but is not fsynced, as for a moment after a repair of the metadata, a starting
+         * host that requires {@code FSYNCED} waits until it is.
+         */
         public Builder durability(NewTopic.Durability value) {
             durability = Objects.requireNonNull(value, "durability");
             return this;
@@ -256,13 +279,19 @@ public final class Replicated<C, R> implements AutoCloseable {
         /**
          * Sets the number of commands between snapshots. By default there is one after 100,000 records. In either case
          * there is one after 64 MiB. Both defaults wait until the log has grown by a quarter of the last snapshot.
+         *
+         * <p>By default, a host requests at most one snapshot per second, unless the broker has a size limit.
          */
         public Builder snapshotEvery(long commands) {
             snapshotEvery = positive("snapshotEvery", commands);
             return this;
         }
 
-        /** Sets how long a command or read may take, including retries: 100 ms or more, default 30 s. */
+        /**
+         * Sets how long a command or read may take, including retries: 100 ms or more, default 30 s.
+         *
+         * <p>The time includes the wait for {@link Replicated#ready()}.
+         */
         public Builder timeout(Duration value) {
             timeout = inRange("timeout", value, Duration.ofMillis(100));
             return this;

@@ -22,6 +22,20 @@ public interface StateMachine<C, R> {
      * <p>An exception stops this host, and any other that reaches the command. To reject a command, return a result
      * that says so.
      *
+     * <p>{@code timeMs} is the highest timestamp of any command so far. A host stamps the commands that it submits with
+     * its own clock. It corrects the timestamp in two cases, and logs a warning if the correction exceeds one minute:
+     *
+     * <ul>
+     *   <li>If its clock is more than a minute ahead of the leader's, it uses the leader's time, which it learns from
+     *       the leader's renewals. If the last renewal seems old when the host starts, {@link Replicated#ready()} waits
+     *       up to 2 s for a new one.
+     *   <li>If its clock is behind {@code timeMs}, the host advances {@code timeMs} at 99% of real time until its clock
+     *       has caught up.
+     * </ul>
+     *
+     * <p>So a leader whose clock is ahead moves the time forward permanently, but the time keeps advancing afterwards.
+     * The corrections have no effect on a topic with {@code LogAppendTime}.
+     *
      * @param offset the command's offset in the log; increases, with gaps
      * @param timeMs the submitter's time in epoch milliseconds, corrected so that it neither decreases nor stops
      * @return the result for the submitter, or null

@@ -5,6 +5,15 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A period in which one host runs the leader's duties. Thread-safe.
  *
+ * <p>The leader keeps its term by appending a renewal five times per {@code leaderTimeout}. It ends its own term in
+ * these cases:
+ *
+ * <ul>
+ *   <li>None of its renewals has been stored for four fifths of {@code leaderTimeout}.
+ *   <li>It has fallen behind the log by as much time as {@code timeout}.
+ *   <li>A query or callback blocks the host, so that its renewals no longer extend the term.
+ * </ul>
+ *
  * @param <C> the type of commands
  * @param <R> the type of results
  */

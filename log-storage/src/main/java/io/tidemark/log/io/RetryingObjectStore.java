@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
  * <p>An {@link ObjectStoreException} that is not permanent is repeated until the timeout has nearly passed. Another
  * {@link IOException} gets three attempts, unless it comes from a file system or from {@code put}. A conditional write
  * is repeated with the same condition, so it takes effect at most once.
+ *
+ * <p>A pause lasts up to 1 s, or up to 4 s after throttling. Throttled conditional writes are repeated 1.1 s apart, so
+ * a first open or a restore takes about 15 s at a provider that allows one write a second to a key. An upload above
+ * 1 MiB gets three attempts. If no connection can be made to a store that has not replied yet, its address may be
+ * wrong, and the attempts end after 2.5 s.
  */
 public final class RetryingObjectStore implements ObjectStore {
     private static final int FEW_ATTEMPTS = 3;

@@ -35,6 +35,26 @@ import software.amazon.awssdk.services.s3.S3ServiceClientConfiguration;
  *       pods, containers and instances. Without it, credentials come only from system properties, the environment and
  *       the AWS profile file, in this order.
  * </dl>
+ *
+ * <p>Role and SSO profiles need {@code credentials=default}, and SSO also needs the SDK's {@code sso} module. That
+ * setting may contact the instance metadata service. If the role of a pod or container is configured but fails, the
+ * request fails, and does not use the machine's role.
+ *
+ * <p>The store repeats every failure that the AWS SDK would repeat, and a conflict between conditional writes. If its
+ * clock differs from the server's, it signs the second attempt and all later requests with the server's time. It does
+ * not repeat a request after denied access, expired credentials, a missing bucket, a wrong region, an untrusted
+ * certificate, a size limit, or for an object in Glacier. A full store or an exceeded quota causes a
+ * {@code NoSpaceException}.
+ *
+ * <p>The store adapts to these servers:
+ *
+ * <ul>
+ *   <li>For buckets with Object Lock, every write has a {@code Content-MD5} header, unless the application's client
+ *       adds a checksum.
+ *   <li>If Ceph or DigitalOcean Spaces rejects a quoted ETag that is current, the store sends it without quotes.
+ *   <li>MinIO ignores {@code If-Match} for a missing object, so the store first checks that the object exists. A proxy
+ *       must pass MinIO's {@code Server} header for that.
+ * </ul>
  */
 public final class S3ObjectStore implements RetryingObjectStore.Adjustable {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -53,6 +73,8 @@ public final class S3ObjectStore implements RetryingObjectStore.Adjustable {
     /**
      * Returns a store, without contacting the server. Open stores with the same server and settings share a client. An
      * attempt ends after 30 seconds without progress, or after the {@code remoteTimeout} of a log that uses the store.
+     *
+     * <p>The shared client closes with the last of its stores. If a full heap has closed it, it is replaced.
      *
      * @throws IllegalArgumentException if the location is invalid, or its region is unknown
      */
