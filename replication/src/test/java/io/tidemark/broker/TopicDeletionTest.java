@@ -33,6 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topic deletion on real brokers removes the records and frees their space. */
 class TopicDeletionTest {
@@ -191,14 +193,18 @@ class TopicDeletionTest {
         }
     }
 
-    // CO-14: the leader loses its session and the topic is recreated. It acknowledges nothing after its lease expires,
+    // CO-14: the leader loses its session and the topic is recreated. It acknowledges nothing after the deletion,
     // and rejects the old topic after it rejoins.
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @Tag("slow")
-    void shouldAcknowledgeNothingForATopicThatWasDeletedBehindTheLeader() throws Exception {
+    void shouldAcknowledgeNothingForATopicThatWasDeletedBehindTheLeader(boolean stopsWithItsLease) throws Exception {
         cluster.sessionTtl(Cluster.SHORT_TTL);
         cluster.operationTimeout(Cluster.SHORT_TTL);
-        cluster.startAll(3);
+        for (int id = 1; id <= 3; id++) {
+            cluster.start(
+                    id, config -> stopsWithItsLease ? config.onCoordinationLoss(OnCoordinationLoss.STOP) : config);
+        }
         try (Client client = client()) {
             UUID old = create(client.admin(), 1);
             send(client, "old-1");
@@ -207,8 +213,10 @@ class TopicDeletionTest {
                 assertEquals(ErrorCode.NONE, produce(raw, old).code());
                 cluster.store().faults().partition(cluster.clientOf(leader));
                 Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
-                // Its lease expired before another leader could be elected.
-                assertNotEquals(ErrorCode.NONE, produce(raw, old).code());
+                // By default, it may commit until a follower learns of the next leader (R10a).
+                if (stopsWithItsLease) {
+                    assertNotEquals(ErrorCode.NONE, produce(raw, old).code());
+                }
                 client.admin().deleteTopic("orders");
                 assertNotEquals(ErrorCode.NONE, produce(raw, old).code());
 
