@@ -28,7 +28,7 @@ public final class StoreLife {
     private final Path directory;
     private final Runnable requireOpen;
     private final FileSystem fileSystem;
-    private volatile MetadataCheckpoint metadataCheckpoint;
+    private volatile MetadataCheckpointFile saved;
 
     StoreLife(FileSystem fileSystem, StoreMetadata storeMetadata, Path directory, Runnable requireOpen)
             throws IOException {
@@ -36,7 +36,7 @@ public final class StoreLife {
         this.storeMetadata = storeMetadata;
         this.directory = directory;
         this.requireOpen = requireOpen;
-        this.metadataCheckpoint = MetadataCheckpoint.read(fileSystem, directory);
+        this.saved = MetadataCheckpointFile.read(fileSystem, directory);
     }
 
     /**
@@ -247,7 +247,12 @@ public final class StoreLife {
 
     /** {@return the last saved checkpoint, or {@link MetadataCheckpoint#NONE}} */
     public MetadataCheckpoint metadataCheckpoint() {
-        return metadataCheckpoint;
+        return saved.checkpoint();
+    }
+
+    /** {@return the ids of the brokers that were saved with the last checkpoint} */
+    public List<Integer> checkpointBrokers() {
+        return saved.brokers();
     }
 
     /**
@@ -257,10 +262,22 @@ public final class StoreLife {
      * @throws StorageException if it may not be durable
      */
     public synchronized void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
+        saveMetadataCheckpoint(checkpoint, saved.brokers());
+    }
+
+    /**
+     * Saves a checkpoint and the known brokers durably, unless both are already saved.
+     *
+     * @param checkpoint confirmed by the coordination store
+     * @param brokers the ids of the brokers for which a repair of that store must wait
+     * @throws StorageException if they may not be durable
+     */
+    public synchronized void saveMetadataCheckpoint(MetadataCheckpoint checkpoint, List<Integer> brokers) {
         requireOpen.run();
-        if (!checkpoint.equals(metadataCheckpoint)) {
-            write("metadata checkpoint cannot be saved", () -> checkpoint.write(fileSystem, directory));
-            metadataCheckpoint = checkpoint;
+        final MetadataCheckpointFile next = new MetadataCheckpointFile(checkpoint, List.copyOf(brokers));
+        if (!next.equals(saved)) {
+            write("metadata checkpoint cannot be saved", () -> next.write(fileSystem, directory));
+            saved = next;
         }
     }
 }

@@ -77,6 +77,7 @@ class StructureTest {
             "ReplicaRetention",
             "StoreLife",
             "MetadataCheckpoint",
+            "MetadataCheckpointFile",
             "StandaloneLogs",
             "RemoteLog",
             "ArchiveAdmin",

@@ -57,7 +57,7 @@ record LiveInventory(
 
         boolean isNew = beginIncarnation(life);
         List<Replica> known = new ArrayList<>(brokers);
-        life.metadataCheckpoint().brokers().forEach(id -> known.add(new Replica(id, 0)));
+        life.checkpointBrokers().forEach(id -> known.add(new Replica(id, 0)));
         Inventory.Memory memory = new Inventory.Memory(
                 known, deletedTopics, life.intactSince(), Math.max(life.storedSince(), life.copiedAt()), isNew);
         return new Inventory(

@@ -89,6 +89,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private volatile long controllerEpoch;
     private volatile long incarnation;
     private volatile MetadataCheckpoint metadataCheckpoint;
+    private volatile List<Integer> checkpointBrokers;
 
     /** Tells the cluster of the faults that the directory has recorded. */
     interface FaultReporter {
@@ -121,6 +122,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         this.controllerEpoch = store.life().highestControllerEpoch();
         this.incarnation = store.life().previousIncarnation();
         this.metadataCheckpoint = store.life().metadataCheckpoint();
+        this.checkpointBrokers = store.life().checkpointBrokers();
     }
 
     public void wakeUp(Runnable task) {
@@ -202,7 +204,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     public void checkpoint() {
         tryCheckpoint(() -> {
             store.life().recordControllerEpoch(controllerEpoch);
-            store.life().saveMetadataCheckpoint(metadataCheckpoint);
+            store.life().saveMetadataCheckpoint(metadataCheckpoint, checkpointBrokers);
             if (handles.values().stream().anyMatch(handle -> handle.gauge().highWatermark() >= 0)) {
                 store.checkpointHighWatermarks(this::highWatermarks);
             }
@@ -533,9 +535,10 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     @Override
     public void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
-        metadataCheckpoint =
-                new MetadataCheckpoint(checkpoint.incarnation(), checkpoint.sequence(), List.copyOf(seenBrokers));
-        commands.execute(() -> tryCheckpoint(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint)));
+        checkpointBrokers = List.copyOf(seenBrokers);
+        metadataCheckpoint = checkpoint;
+        commands.execute(
+                () -> tryCheckpoint(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint, checkpointBrokers)));
     }
 
     private <T extends @Nullable Object> CompletionStage<T> run(Supplier<T> action) {

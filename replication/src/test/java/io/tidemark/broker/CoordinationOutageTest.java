@@ -109,7 +109,9 @@ final class CoordinationOutageTest {
         for (Broker broker : cluster.running()) {
             assertEquals(List.of(), broker.leaderships());
             assertTrue(broker.health().isReady(), broker.health()::reason);
-            assertEquals(List.of("single"), broker.health().unwritableTopics());
+            assertTrue(
+                    broker.health().reason().contains("topics=[single]"),
+                    broker.health().reason());
         }
     }
 
@@ -135,7 +137,9 @@ final class CoordinationOutageTest {
             assertEquals(offset, producer.send("t", null, VALUE).join().offset());
         }
         held.forEach(request -> assertFalse(request.isDone(), held::toString));
-        assertEquals(List.of("unclean"), cluster.broker(1).health().unwritableTopics());
+        assertTrue(
+                cluster.broker(1).health().reason().contains("topics=[unclean]"),
+                cluster.broker(1).health().reason());
 
         List.of(1, 2).forEach(id -> cluster.store().faults().heal(cluster.clientOf(id)));
         CompletableFuture.allOf(held.get(0), held.get(1)).join();

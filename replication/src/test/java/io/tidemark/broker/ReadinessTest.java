@@ -84,11 +84,12 @@ final class ReadinessTest {
             topics.forEach(topic -> survivor.client().admin().createTopic(topic, 1, 2));
             cluster.close(2);
 
-            Cluster.await("the topics", () -> survivor.health().reason().contains("count=11, topics=[a, b"));
-            assertEquals(topics.subList(0, 10), survivor.health().unwritableTopics());
+            Cluster.await(
+                    "the topics",
+                    () -> survivor.health().reason().contains("count=11, topics=" + topics.subList(0, 10)));
             assertProbes(survivor, "200 RUNNING", "200 READY");
             cluster.start(2);
-            Cluster.await("min ISR", () -> survivor.health().unwritableTopics().isEmpty());
+            Cluster.await("min ISR", () -> !survivor.health().reason().contains("reject writes"));
         }
     }
 

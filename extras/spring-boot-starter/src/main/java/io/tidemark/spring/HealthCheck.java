@@ -154,11 +154,7 @@ final class HealthCheck {
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("brokerId", brokerId);
         details.put("state", state.status().name());
-        details.put(
-                "reason", health.isHealthy() && health.unwritableTopics().isEmpty() ? state.reason() : health.reason());
-        if (!health.unwritableTopics().isEmpty()) {
-            details.put("unwritableTopics", health.unwritableTopics());
-        }
+        details.put("reason", health.isHealthy() ? state.reason() : health.reason());
         details.put("ready", health.isReady());
         details.put("readyReason", health.reason());
         if (!members.isEmpty()) {

@@ -320,10 +320,10 @@ final class TidemarkAutoConfigurationTest {
         var fenced = new BrokerState(BrokerState.Status.FENCED, "the session expired", Optional.empty());
 
         HealthCheck.Result health =
-                HealthCheck.ofBroker(1, fenced, new BrokerHealth(true, true, "advice", List.of("orders")), List.of());
+                HealthCheck.ofBroker(1, fenced, new BrokerHealth(true, true, "topics=[orders]"), List.of());
         assertEquals("UP", health.status());
-        assertEquals("advice", health.details().get("reason"));
-        assertEquals(List.of("orders"), health.details().get("unwritableTopics"));
+        assertEquals("the session expired", health.details().get("reason"));
+        assertEquals("topics=[orders]", health.details().get("readyReason"));
     }
 
     @Test

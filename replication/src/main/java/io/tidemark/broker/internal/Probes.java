@@ -89,7 +89,6 @@ public final class Probes {
     public BrokerHealth both() {
         Result health = ownHealth();
         Result readiness = withTopics(readiness(health));
-        return new BrokerHealth(
-                health.isPassed(), readiness.isPassed(), readiness.reason(), readiness.unwritableTopics());
+        return new BrokerHealth(health.isPassed(), readiness.isPassed(), readiness.reason());
     }
 }

@@ -6,6 +6,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 import java.util.ArrayList;
@@ -23,6 +24,9 @@ import java.util.stream.Stream;
  * Inherited members count as a type's own, so a member may move to a supertype.
  */
 final class ApiSignatures {
+    static final String OTHER_COMPONENTS = "other record components: ";
+
+    private static final String COMPONENTS = "components(";
     private static final String INDENT = "  ";
     private static final String SEPARATOR = " | ";
 
@@ -41,6 +45,12 @@ final class ApiSignatures {
         int modifiers = extendable ? type.getModifiers() : (type.getModifiers() & Modifier.PROTECTED) | Modifier.FINAL;
         api.add(kind + variables(type.getTypeParameters()), modifiers);
         api.addSupertypes(type);
+        if (type.isRecord()) {
+            Type[] components = Stream.of(type.getRecordComponents())
+                    .map(RecordComponent::getGenericType)
+                    .toArray(Type[]::new);
+            api.add(COMPONENTS + names(components) + ")", 0);
+        }
         for (Constructor<?> constructor : type.getDeclaredConstructors()) {
             if (isVisible(constructor.getModifiers())) {
                 api.add("new" + parameters(constructor), constructor.getModifiers());
@@ -148,6 +158,10 @@ final class ApiSignatures {
         current.members.forEach((signature, restrictions) -> {
             if (restrictions.contains("abstract") && !members.containsKey(signature)) {
                 breaks.add("new and abstract: " + signature);
+            }
+            // A record pattern names every component. The files of releases up to 0.5 show them only as a constructor.
+            if (signature.startsWith(COMPONENTS) && !members.containsKey(signature.replace(COMPONENTS, "new("))) {
+                breaks.add(OTHER_COMPONENTS + signature);
             }
         });
         return breaks;

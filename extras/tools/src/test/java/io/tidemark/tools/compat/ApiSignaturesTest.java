@@ -32,6 +32,7 @@ class ApiSignaturesTest {
             class A {}                           | abstract class A {}                       | now abstract: class
             class A implements Cloneable {}      | class A {}                                | removed or changed: is
             record A(int a) {}                   | record A(int a, int b) {}                 | removed or changed: new
+            record A() {}                        | record A(int a) { public A() {this(0);} } | other record components
             enum A { X, Y }                      | enum A { X }                              | removed or changed: Y
             interface A { int m(); }             | interface A { long m(); }                 | removed or changed: m
             interface A { Class<Long> m(); }     | interface A { Class<Byte> m(); }          | removed or changed: m
@@ -52,7 +53,7 @@ class ApiSignaturesTest {
             interface A { void m(); }         | interface A { default void m() {} default void n() {} }
             interface A { void m(); }         | interface A extends B {} interface B { void m(); }
             class A { protected void m() {} } | class A { public void m() {} }
-            record A(int a) {}                | record A(int a, int b) { public A(int a) { this(a, 0); } }
+            record A(int a) {}                | record A(int a) { public A() { this(0); } }
             enum A { X }                      | enum A { X, Y }
             """)
     @Tag("slow")

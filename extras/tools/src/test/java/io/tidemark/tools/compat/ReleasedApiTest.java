@@ -42,6 +42,10 @@ class ReleasedApiTest {
                 breaks.add(name + ": removed");
             }
         });
+        // Some records differ between releases, and a record can match only one of them.
+        if (release != ReleasedFiles.NEWEST) {
+            breaks.removeIf(found -> found.contains(ApiSignatures.OTHER_COMPONENTS));
+        }
         assertEquals("", String.join("\n", breaks), ADVICE);
     }
 
