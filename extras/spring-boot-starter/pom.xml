@@ -148,35 +148,8 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>ide-metadata</id>
-            <phase>process-classes</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>${java.home}/bin/java</executable>
-              <classpathScope>compile</classpathScope>
-              <arguments>
-                <argument>-classpath</argument>
-                <classpath/>
-                <argument>io.tidemark.spring.MetadataGenerator</argument>
-                <argument>${project.basedir}/../../docs</argument>
-                <argument>${project.build.outputDirectory}/META-INF/spring-configuration-metadata.json</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <excludes>
-            <exclude>**/MetadataGenerator*</exclude>
-          </excludes>
           <archive>
             <manifestEntries>
               <Automatic-Module-Name>io.tidemark.spring</Automatic-Module-Name>

@@ -35,7 +35,8 @@ import java.util.stream.Collectors;
  *
  * <p>To add a setting, declare a constant here and give {@link BrokerConfig} an accessor and a builder method. Parsing,
  * range checks, equality and {@code toString} follow from the constant. Other checks go in
- * {@link ConfigProblems#checkRules}.
+ * {@link ConfigProblems#checkRules}. The manual and the starter's metadata are generated from the comments that start
+ * with "Key"; see CONTRIBUTING.md.
  *
  * @param name the name of the accessor, used in error messages
  * @param key the properties key; empty if no single key sets the value
@@ -50,59 +51,111 @@ record BrokerSetting<T>(
     /** Filled in declaration order during class initialization, and never changed afterwards. */
     private static final List<BrokerSetting<?>> ALL = new ArrayList<>();
 
+    // Key broker.id (Process): The broker's id, which must be unique in the cluster. Default: Required.
     static final BrokerSetting<Integer> BROKER_ID = integer("brokerId", "broker.id", -1, 0, Integer.MAX_VALUE);
+    // Key data.directory (Process): This broker's own directory; created if missing. Default: Required.
     static final BrokerSetting<Path> DATA_DIRECTORY =
             of("dataDirectory", "data.directory", Path.of(""), TypedPath::parse);
+    // Key coordination (Coordination): URI of the coordination service. With `zk+embedded://`, the brokers run
+    // ZooKeeper themselves. Default: Required.
     static final BrokerSetting<String> COORDINATION = text("coordination", "coordination", "");
+    // Key coordination.credentials.file (Coordination): Credentials file (`--credentials-file`).
+    // Key coordination.tls (Coordination): Enables TLS to the coordination service (`--tls`). Setting one of the other
+    // TLS keys for the service enables it too.
+    // Key coordination.tls.trust.file (Coordination): Trust store (`--tls-trust`). Default: The JDK's.
+    // Key coordination.tls.trust.password.file (Coordination): File with the password of the trust store
+    // (`--tls-trust-password-file`).
+    // Key coordination.tls.key.file (Coordination): Client key and certificate (`--tls-key`).
+    // Key coordination.tls.key.password.file (Coordination): File with the password of the client key
+    // (`--tls-key-password-file`).
+    // Key coordination.tls.verify.hostname (Coordination): False skips host name verification; not on ZooKeeper
+    // (`--tls-any-host`). Default: true.
     static final BrokerSetting<CoordinationSecurity> COORDINATION_SECURITY =
             withoutKey("coordinationSecurity", CoordinationSecurity.none());
+    // Key coordination.next.file (Coordination): Credentials for the target of a live move. The file need not exist.
+    // Default: `coordination-next.properties` in the data directory.
     static final BrokerSetting<Path> COORDINATION_NEXT_FILE =
             of("coordinationNextFile", "coordination.next.file", Path.of(""), TypedPath::parse);
     static final BrokerSetting<SecurityConfig> SECURITY = withoutKey("security", SecurityConfig.none());
+    // Key host (Process): Address to listen on. An embedded ZooKeeper changes the default.
     static final BrokerSetting<String> HOST = text("host", "host", "127.0.0.1");
+    // Key advertised.host (Process): Address that clients and other brokers connect to. Default: `host`.
     static final BrokerSetting<String> ADVERTISED_HOST = text("advertisedHost", "advertised.host", "");
+    // Key advertised.port (Process): Port that clients and other brokers connect to; 0 for the bound port. If a proxy
+    // accepts connections for a dead broker, failover waits until that broker's session expires.
     static final BrokerSetting<Integer> ADVERTISED_PORT = integer("advertisedPort", "advertised.port", 0, 0, 65535);
+    // Key port (Process): TCP port. With 0, the broker chooses a free port, which `Broker.address()` returns.
     static final BrokerSetting<Integer> PORT = integer("port", "port", 0, 0, 65535);
+    // Key kafka.port (Process): Port on `host` for Kafka clients; 0 for any free port, -1 for none. Needs
+    // `tidemark-kafka`.
     static final BrokerSetting<Integer> KAFKA_PORT = integer("kafkaPort", "kafka.port", -1, -1, 65535);
+    // Key kafka.advertised.host (Process): Address that Kafka clients connect to. Default: `advertised.host`.
     static final BrokerSetting<String> KAFKA_ADVERTISED_HOST = text("kafkaAdvertisedHost", "kafka.advertised.host", "");
+    // Key kafka.advertised.port (Process): Port that Kafka clients connect to; 0 for the bound port.
     static final BrokerSetting<Integer> KAFKA_ADVERTISED_PORT =
             integer("kafkaAdvertisedPort", "kafka.advertised.port", 0, 0, 65535);
+    // Key auto.create.topics.enable (Process): A missing topic is created with the controller's defaults when a Kafka
+    // client uses it. The client needs ADMIN on the topic. Native clients never create topics this way.
     static final BrokerSetting<Boolean> AUTO_CREATE_TOPICS =
             of("autoCreateTopics", "auto.create.topics.enable", true, BrokerSetting::parseBoolean);
+    // Key lanes (Process): Threads that serve partitions. Default: One per four processors, 1 to 8.
     static final BrokerSetting<Integer> LANES =
             integer("lanes", "lanes", SystemDependencies.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
+    // Key rack (Process): Failure zone for replica placement and for follower reads; up to 255 characters.
     static final BrokerSetting<String> RACK = text("rack", "rack", "");
+    // Key replica.selector.class (Process): `org.apache.kafka.common.replica.RackAwareReplicaSelector` sends Kafka
+    // consumers with `client.rack` to a follower in that rack. Another class is ignored with a warning.
     static final BrokerSetting<String> REPLICA_SELECTOR_CLASS =
             of("replicaSelectorClass", "replica.selector.class", "", text -> text, (value, problems) -> {
                 if (!isReplicaSelector(value)) {
                     problems.add("replicaSelectorClass must be empty or " + BrokerConfig.RACK_AWARE_REPLICA_SELECTOR);
                 }
             });
+    // Key http.listen (Process): `HOST:PORT` of the status page, the metrics and the probes. With port 0,
+    // `Broker.httpAddress()` returns the chosen port.
     static final BrokerSetting<String> HTTP_LISTEN =
             of("httpListen", "http.listen", "", text -> text, (value, problems) -> problems.checkHttpListen(value));
+    // Key memory.bytes (Process): Heap and direct memory that the broker's budgets share. Default: Half of the heap, at
+    // most twice `-XX:MaxDirectMemorySize`.
     static final BrokerSetting<Long> MEMORY_BYTES =
             longInteger("memoryBytes", "memory.bytes", MemoryDefaults.memoryBytes(), MemoryDefaults.MEMORY_BYTES_MIN);
+    // Key max.connections (Connections): Limit on client connections. A client opens one connection per lane. Default:
+    // One per 4 KiB (12 KiB with TLS) of the connections' share of `memory.bytes`, at most a quarter of the open-file
+    // limit.
     static final BrokerSetting<Integer> CONNECTIONS_MAX = integer(
             "connectionsMax",
             "max.connections",
             MemoryDefaults.connectionsMax(MEMORY_BYTES.defaultValue(), SecurityConfig.none()),
             1,
             Integer.MAX_VALUE);
+    // Key max.connections.per.ip (Connections): Limit on client connections from one IP address.
     static final BrokerSetting<Integer> CONNECTIONS_PER_IP_MAX =
             integer("connectionsPerIpMax", "max.connections.per.ip", Integer.MAX_VALUE, 1, Integer.MAX_VALUE);
+    // Key connections.max.idle.ms (Connections): The broker closes a client connection that has had no traffic or
+    // pending requests for this long; -1 for never.
     static final BrokerSetting<Duration> CONNECTION_IDLE_MAX =
             timeLimit("connectionIdleMax", "connections.max.idle.ms", ofMinutes(10), ofSeconds(1));
+    // Key socket.connection.setup.timeout.ms (Connections): Time limit for a TLS handshake. The same limit applies from
+    // a connection's first request to the end of its login.
     static final BrokerSetting<Duration> HANDSHAKE_TIMEOUT =
             duration("handshakeTimeout", "socket.connection.setup.timeout.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
+    // Key socket.transfer.timeout.ms (Connections): Time limit for a peer to send one request or read one reply.
     static final BrokerSetting<Duration> TRANSFER_TIMEOUT =
             duration("transferTimeout", "socket.transfer.timeout.ms", ofSeconds(30), ofSeconds(1), ofHours(1));
+    // Key queued.max.request.bytes (Connections): Heap for partly received client requests. Default: 10/64 of
+    // `memory.bytes`, at most 512 MiB and a quarter of the limit on direct memory.
     static final BrokerSetting<Long> REQUEST_MEMORY_BYTES = longInteger(
             "requestMemoryBytes",
             "queued.max.request.bytes",
             MemoryDefaults.requestBytes(MEMORY_BYTES.defaultValue()),
             MIB);
+    // Key session.ttl.ms (Coordination): Time until an unreachable or paused broker is replaced. The coordination
+    // service may adjust the value.
     static final BrokerSetting<Duration> SESSION_TTL =
             duration("sessionTtl", "session.ttl.ms", ofSeconds(6), ofMillis(200), ofMinutes(10));
+    // Key broker.silence.max.ms (Replication): A broker that two others have not heard from for this long loses its
+    // leaderships and leaves the ISR. If that broker was in fact still running, records that it acknowledged with acks
+    // LEADER can be lost.
     static final BrokerSetting<Duration> BROKER_SILENCE_MAX = of(
             "brokerSilenceMax",
             "broker.silence.max.ms",
@@ -113,77 +166,125 @@ record BrokerSetting<T>(
                     problems.checkDuration("brokerSilenceMax", value, ofMillis(100), ofMinutes(10));
                 }
             });
+    // Key replica.lag.max.ms (Replication): A follower that lags this long leaves the ISR. Must not be below
+    // `session.ttl.ms`.
     static final BrokerSetting<Duration> REPLICA_LAG_MAX =
             duration("replicaLagMax", "replica.lag.max.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
+    // Key replica.lag.max.records (Replication): A follower that is more than this many records behind also leaves the
+    // ISR, if it neither keeps pace nor catches up for a tenth of `replica.lag.max.ms`; -1 for no limit.
     static final BrokerSetting<Long> REPLICA_LAG_MAX_RECORDS =
             limit("replicaLagMaxRecords", "replica.lag.max.records", 1);
+    // Key replication.throttle.bytes (Replication): Bytes per second sent to replicas that are being added; adjustable
+    // at run time.
     static final BrokerSetting<Long> REPLICATION_THROTTLE_BYTES =
             limit("replicationThrottleBytes", "replication.throttle.bytes", 1);
+    // Key on.coordination.loss (Coordination): What leaders do while the coordination service is unreachable: `STOP` or
+    // `CONTINUE_ACKS_ALL`.
     static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS =
             choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.CONTINUE_ACKS_ALL);
+    // Key min.isr (New topics): Min ISR of new topics. The effective value is at most the replication factor.
     static final BrokerSetting<Integer> MIN_ISR = integer("minIsr", "min.isr", 2, 1, 100);
+    // Key num.partitions (New topics): Partition count of new topics.
     static final BrokerSetting<Integer> DEFAULT_PARTITIONS = integer(
             "defaultPartitions", "num.partitions", TopicCreation.PARTITIONS_DEFAULT, 1, TopicCreation.PARTITIONS_MAX);
+    // Key default.replication.factor (New topics): Replicas per partition. With -1, a topic grows to 3 as brokers join.
+    // With a positive number, creating a topic waits until that many brokers are running.
     static final BrokerSetting<Integer> DEFAULT_REPLICATION_FACTOR =
             integer("defaultReplicationFactor", "default.replication.factor", -1, -1, 100);
     static final BrokerSetting<Map<String, String>> TOPIC_DEFAULTS = withoutKey("topicDefaults", Map.of());
+    // Key delete.topic.enable (Controller): Allows topic deletion.
     static final BrokerSetting<Boolean> DELETE_TOPIC_ENABLE =
             of("deleteTopicEnable", "delete.topic.enable", true, BrokerSetting::parseBoolean);
+    // Key offsets.retention.ms (Groups and transactions): How long a group without members or commits keeps its
+    // offsets. The time starts again when the group's coordinator restarts or moves. A coordinator that reaches its
+    // memory limit also removes idle groups.
     static final BrokerSetting<Duration> OFFSETS_RETENTION =
             timeLimit("offsetsRetention", "offsets.retention.ms", LogConfig.FOREVER, ofMinutes(1));
+    // Key group.initial.rebalance.delay.ms (Groups and transactions): How long the first rebalance of an empty group
+    // waits for another member. Kafka's default is 3000.
     static final BrokerSetting<Duration> GROUP_INITIAL_REBALANCE_DELAY = duration(
             "groupInitialRebalanceDelay", "group.initial.rebalance.delay.ms", Duration.ZERO, Duration.ZERO, ofDays(1));
+    // Key group.memory.bytes (Groups and transactions): Limit on the estimated heap for groups, offsets and open
+    // transactions. Default: 8/64 of `memory.bytes`.
     static final BrokerSetting<Long> GROUP_MEMORY_BYTES = longInteger(
             "groupMemoryBytes", "group.memory.bytes", MemoryDefaults.groupBytes(MEMORY_BYTES.defaultValue()), MIB);
+    // Key transactional.id.expiration.ms (Groups and transactions): How long an id without an open transaction keeps
+    // its epoch and its last outcome; -1 for no limit. The broker ignores an invalid value, with a warning.
     static final BrokerSetting<Duration> TRANSACTIONAL_ID_EXPIRATION = timeLimit(
             "transactionalIdExpiration",
             "transactional.id.expiration.ms",
             ofMillis(GroupSettings.ID_EXPIRATION_DEFAULT_MS),
             ofMillis(1));
+    // Key transactional.id.memory.bytes (Groups and transactions): Limit on the heap for transactional ids, at 10 bytes
+    // each. At the limit, the broker rejects new ids. Default: 12/64 of `memory.bytes`, in addition to it.
     static final BrokerSetting<Long> TRANSACTIONAL_ID_MEMORY_BYTES = longInteger(
             "transactionalIdMemoryBytes",
             "transactional.id.memory.bytes",
             MemoryDefaults.transactionalIdBytes(MEMORY_BYTES.defaultValue()),
             KIB);
+    // Key segment.bytes (Storage): Segment size. A segment can roll earlier.
     static final BrokerSetting<Integer> SEGMENT_BYTES =
             integer("segmentBytes", "segment.bytes", GIB, 4 * KIB, LogConfig.SEGMENT_BYTES_MAX);
+    // Key index.interval.bytes (Storage): Log bytes between index entries.
     static final BrokerSetting<Integer> INDEX_INTERVAL_BYTES =
             integer("indexIntervalBytes", "index.interval.bytes", 4 * KIB, 1, GIB);
+    // Key batch.bytes.max (Storage): Largest batch, unless the topic sets `max.message.bytes`. Must not exceed
+    // `segment.bytes`. The group coordinator may always write batches of 1 MiB.
     static final BrokerSetting<Integer> BATCH_BYTES_MAX =
             integer("batchBytesMax", "batch.bytes.max", MIB, KIB, 15 * MIB);
     static final BrokerSetting<TimestampConfig> TIMESTAMPS = withoutKey("timestamps", TimestampConfig.DEFAULT);
+    // Key retention.ms (Storage): How long records are kept; -1 for no limit.
     static final BrokerSetting<Duration> RETENTION_AGE =
             timeLimit("retentionAge", "retention.ms", ofDays(7), Duration.ZERO);
+    // Key retention.bytes (Storage): A partition's oldest segment is deleted if the remaining segments still have at
+    // least this many bytes.
     static final BrokerSetting<Long> RETENTION_BYTES = limit("retentionBytes", "retention.bytes", 0);
+    // Key data.bytes.max (Storage): Limit on the size of all logs together.
     static final BrokerSetting<Long> DATA_BYTES_MAX = limit("dataBytesMax", "data.bytes.max", 0);
+    // Key reserve.bytes (Storage): Space that appends leave free, for the steps that free space. Default: 5% of the
+    // disk, at most 1 GiB.
     static final BrokerSetting<Long> RESERVE_BYTES = longInteger(
             "reserveBytes", "reserve.bytes", LogStoreConfig.RESERVE_BY_DISK, LogStoreConfig.RESERVE_BY_DISK);
+    // Key cleaner.memory.bytes (Storage): Heap for the key map and buffers of compaction. If the keys do not fit,
+    // compaction takes more passes. Default: 3/64 of `memory.bytes`, at most 128 MiB.
     static final BrokerSetting<Integer> CLEANER_MEMORY_BYTES = integer(
             "cleanerMemoryBytes",
             "cleaner.memory.bytes",
             MemoryDefaults.cleanerBytes(MEMORY_BYTES.defaultValue()),
             KIB,
             GIB);
+    // Key scrub.interval.ms (Storage): Time to verify all closed segments once; 0 for never.
     static final BrokerSetting<Duration> SCRUB_INTERVAL =
             duration("scrubInterval", "scrub.interval.ms", ofDays(7), Duration.ZERO, ofDays(365));
+    // Key flush.interval.ms (Storage): Time after which new records are fsynced in the background. Acknowledgements do
+    // not wait for it.
     static final BrokerSetting<Duration> FLUSH_INTERVAL =
             timeLimit("flushInterval", "flush.interval.ms", LogConfig.FOREVER, ofMillis(1));
+    // Key flush.bytes (Storage): Unflushed bytes at which a log is fsynced in the background; -1 for no limit. If the
+    // logs below this limit together have 16 times as many unflushed bytes, the largest of them are fsynced too.
     static final BrokerSetting<Long> FLUSH_BYTES = of(
             "flushBytes",
             "flush.bytes",
             16L * MIB,
             BrokerSetting::parseLimit,
             (value, problems) -> problems.checkRange("flushBytes", value, 1, LogConfig.UNLIMITED));
+    // Key recovery.threads (Storage): Logs that are recovered in parallel at startup, and closed in parallel at
+    // shutdown. Default: One per MiB of `memory.bytes`, 4 to 64; fewer with little direct memory.
     static final BrokerSetting<Integer> RECOVERY_THREADS = integer("recoveryThreads", "recovery.threads", 4, 1, 64);
     static final BrokerSetting<ThreadingMode> THREADING = withoutKey("threading", ThreadingMode.DEDICATED);
+    // Key idle.yield.us (Process): Microseconds that an idle lane or embedded client yields before it parks.
     static final BrokerSetting<Duration> IDLE_YIELD = of(
             "idleYield",
             "idle.yield.us",
             Duration.ZERO,
             text -> Duration.of(Long.parseLong(text), ChronoUnit.MICROS),
             (value, problems) -> problems.checkDuration("idleYield", value, Duration.ZERO, IdleYield.MAX));
+    // Key start.timeout.ms (Process): Time limit for startup, excluding log recovery. A broker with an embedded
+    // ZooKeeper first waits for the quorum. That wait is limited to 1 h by default, and to this value if you set the
+    // key.
     static final BrokerSetting<Duration> START_TIMEOUT =
             duration("startTimeout", "start.timeout.ms", ofSeconds(60), ofSeconds(1), ofHours(1));
+    // Key close.timeout.ms (Process): Time limit for each shutdown step.
     static final BrokerSetting<Duration> CLOSE_TIMEOUT =
             duration("closeTimeout", "close.timeout.ms", ofSeconds(10), ofMillis(100), ofMinutes(10));
     static final BrokerSetting<ControllerConfig> CONTROLLER = withoutKey("controller", ControllerConfig.DEFAULT);

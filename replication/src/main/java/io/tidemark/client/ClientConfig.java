@@ -23,9 +23,9 @@ import java.util.TreeSet;
  *     neither
  * @param security the security settings for connections to brokers; default: none
  * @param prefetchBytes the heap for records that the client's consumers have fetched or requested, which one larger
- *     batch may exceed; default 1/32 of the maximum heap, from 4 to 64 MiB
+ *     batch may exceed; default: 1/32 of the maximum heap, from 4 to 64 MiB
  * @param idleYield how long the client's thread, and a caller that waits for a send's future, yield before they park:
- *     0 to 1 ms; default 0, which for an embedded client means its broker's setting
+ *     0 to 1 ms; default 0. For an embedded client, 0 means its broker's setting
  */
 public record ClientConfig(
         Duration connectTimeout,

@@ -24,10 +24,11 @@ import org.slf4j.LoggerFactory;
  * @param autoOffsetReset where to read when there is no valid position; default {@link OffsetReset#DEFAULT}
  * @param readInPlace whether the handler of an embedded consumer reads the mapped segment instead of a copy of the
  *     batch, and so keeps that segment on disk while it blocks; default false
- * @param groupId the group to join and to commit for; default: none
+ * @param groupId the group to join and to commit for, with up to 255 bytes; default: none
  * @param groupInstanceId a name, unique in the group, under which a restarted member gets its partitions back;
  *     default: none
- * @param sessionTimeout how long the group waits for a heartbeat before it removes the member; default 10 s
+ * @param sessionTimeout how long the group waits for a heartbeat before it removes the member: 100 ms to 30 min,
+ *     default 10 s
  * @param heartbeatInterval the time between heartbeats, capped at a third of the session timeout; default 500 ms
  * @param maxPollInterval how long a member may go without polling before it leaves the group; default 5 min
  * @param enableAutoCommit whether {@code poll} and {@code close} commit the records of earlier polls; default false

@@ -15,22 +15,28 @@ import org.jspecify.annotations.Nullable;
 /**
  * The immutable configuration of a {@link Producer}. Create one with {@link #builder()}.
  *
- * @param acks the required acknowledgement; default ALL
+ * @param acks which replicas must have a record before it is acknowledged; default ALL
  * @param deliveryTimeout the maximum time from a send to its completion, including retries; default 2 min
- * @param linger how long a batch waits for more records; default 0, because batches also fill while five are in flight
- * @param batchBytes the size of a batch, which a single record or {@code batchGrowth} may exceed; default 64 KiB
- * @param bufferBytes the memory for incomplete sends; default 32 MiB
- * @param blockTimeout how long a send may block for memory or a topic's first metadata; default 60 s
+ * @param linger how long a batch waits for more records, capped at half of the delivery timeout; default 0, because
+ *     batches also fill while five are in flight
+ * @param batchBytes the size of a batch, which a single record may exceed; default 64 KiB. Unless it is set, batches
+ *     grow while a partition has a backlog
+ * @param bufferBytes the direct memory for incomplete sends; default 32 MiB
+ * @param blockTimeout how long a send may block for memory or a topic's first metadata; default 60 s. A send from a
+ *     callback never blocks
  * @param idempotent whether retried batches are deduplicated; applies only with acks ALL; default true
  * @param compression the codec, applied in the background; default NONE. A batch that would not shrink is sent
  *     uncompressed. SNAPPY, LZ4 and ZSTD need their libraries on producers, brokers and consumers
- * @param retries how often a failed batch is sent again within the delivery timeout; default {@code Integer.MAX_VALUE}
+ * @param retries how often a failed batch is sent again within the delivery timeout; default {@code Integer.MAX_VALUE}.
+ *     Waiting for a leader or a connection does not count
  * @param partitioner selects partitions in place of the key's hash and round-robin; default null
  * @param batchGrowth whether a partition with a backlog gets batches of up to 16 times {@code batchBytes}; true
  *     unless {@link Builder#batchBytes} was called
- * @param transactionalId the name under which the producer runs transactions. Opening a producer fences the earlier
- *     ones of that name, and aborts their open transaction; default: none
- * @param transactionTimeout the time after which the brokers abort an open transaction; default 60 s
+ * @param transactionalId the name under which the producer runs transactions, with 1 to 1,024 characters. It needs
+ *     idempotence and acks ALL. Opening a producer fences the earlier ones of that name, and aborts their open
+ *     transaction; default: none
+ * @param transactionTimeout the time after which the brokers abort an open transaction, at most 24 hours; default 60 s.
+ *     It counts from the first send, and starts again if the coordinator moves
  */
 public record ProducerConfig(
         Acks acks,

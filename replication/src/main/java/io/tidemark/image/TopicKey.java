@@ -13,7 +13,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A topic setting and the values that it accepts. {@link #ALL} includes every topic key of Kafka 3 and 4. */
+/**
+ * A topic setting and the values that it accepts. {@link #ALL} includes every topic key of Kafka 3 and 4.
+ * The manual is generated from the "Key" comments.
+ */
 public final class TopicKey {
     /** Kafka's type of a value. */
     public enum Type {
@@ -34,25 +37,65 @@ public final class TopicKey {
     private static final Pattern FORMAT_VERSION = Pattern.compile("[0-9](\\.[0-9]{1,2}){1,3}(-IV[0-9])?");
 
     public static final List<TopicKey> ALL = List.of(
+            // Key cleanup.policy (Topic): `delete` applies retention, `compact` keeps the last record of each key,
+            // `compact,delete` does both, and `none` leaves deletion to `deleteRecords`.
             new TopicKey(TopicConfig.CLEANUP_POLICY, Type.LIST, TopicKey::policy),
+            // Key retention.ms (Topic): How long records are kept; -1 for no limit. Default: The broker's.
             whole(TopicConfig.RETENTION_MS, -1),
+            // Key retention.bytes (Topic): The oldest segment of a partition is deleted if the others still have this
+            // many bytes; negative for no limit. Default: The broker's.
             whole(TopicConfig.RETENTION_BYTES, Long.MIN_VALUE),
+            // Key delete.retention.ms (Topic): Minimum time for which compaction keeps a tombstone.
             whole(TopicConfig.DELETE_RETENTION_MS, 0),
+            // Key min.cleanable.dirty.ratio (Topic): Share of the closed segments that must be uncompacted before
+            // compaction starts; 0 to 1.
             new TopicKey(TopicConfig.MIN_CLEANABLE_DIRTY_RATIO, Type.DOUBLE, TopicKey::ratio),
+            // Key min.compaction.lag.ms (Topic): Minimum age of a record before it is compacted.
             whole(TopicConfig.MIN_COMPACTION_LAG_MS, 0),
+            // Key max.compaction.lag.ms (Topic): Age at which a record is compacted regardless of the ratio. Must not
+            // be below the minimum lag.
             timeLimit(TopicConfig.MAX_COMPACTION_LAG_MS),
+            // Key segment.bytes (Topic): Size of new segments. The size in effect is 1024 to 2147418112. A larger batch
+            // gets its own segment. Default: The broker's.
             integer(TopicConfig.SEGMENT_BYTES, 14, Integer.MAX_VALUE),
+            // Key internal.segment.bytes (Topic): Kafka's key for tests, which overrides `segment.bytes`. Default:
+            // None.
             integer(TopicConfig.INTERNAL_SEGMENT_BYTES, 1, Integer.MAX_VALUE),
+            // Key segment.ms (Topic): Age at which the active segment is closed; -1 for no limit.
             timeLimit(TopicConfig.SEGMENT_MS),
+            // Key unclean.leader.election.enable (Topic): Lets any replica lead a partition that has no eligible
+            // leader. This can lose committed records.
             flag(TopicConfig.UNCLEAN_ELECTION),
+            // Key recovery.quorum (Topic): How many replicas of an `fsynced` partition must return after a power
+            // failure before it gets a leader: `all` or `majority`.
             choice(TopicConfig.RECOVERY_QUORUM, TopicConfig.ALL, TopicConfig.MAJORITY),
+            // Key min.isr (Topic): Writes with acks ALL are rejected while the ISR is smaller than this; 1 to the
+            // replication factor. Default: The broker's.
+            // Key min.insync.replicas (Topic): Sets `min.isr`. A value above the number of replicas means that all
+            // replicas must be in sync. Default: The broker's `min.isr`.
             integer(TopicConfig.MIN_INSYNC_REPLICAS, 1, Integer.MAX_VALUE),
+            // Key durability (Topic): With `fsynced`, acknowledgements with acks ALL wait for an fsync. A change takes
+            // effect when the whole ISR has fsynced the committed records, and `topic describe` then shows it. Default:
+            // `replicated`.
+            // Key flush.messages (Topic): Any count below 2147483647 sets `durability=fsynced`. Other counts set
+            // `durability=replicated`. Default: No limit.
             whole(TopicConfig.FLUSH_MESSAGES, 1),
+            // Key flush.ms (Topic): Time after which each replica fsyncs new records in the background.
+            // Acknowledgements do not wait for it. Default: The broker's `flush.interval.ms`.
             whole(TopicConfig.FLUSH_MS, 0),
+            // Key max.message.bytes (Topic): Largest new batch, after compression and with its header. A value above 15
+            // MiB is treated as 15 MiB. Default: The broker's `batch.bytes.max`.
             integer(TopicConfig.MAX_MESSAGE_BYTES, 0, Integer.MAX_VALUE),
+            // Key message.timestamp.type (Topic): `CreateTime` keeps the producer's time, and `LogAppendTime` stores
+            // the leader's. Default: The broker's `timestamp.type`.
             choice(TopicConfig.TIMESTAMP_TYPE, TopicConfig.CREATE_TIME, TopicConfig.LOG_APPEND_TIME),
+            // Key message.timestamp.before.max.ms, message.timestamp.after.max.ms (Topic): With `CreateTime`, a batch
+            // is rejected if a record's timestamp is more than this behind, or ahead of, the leader's clock. Default:
+            // No limit.
             whole(TopicConfig.TIMESTAMP_BEFORE_MAX_MS, 0),
             whole(TopicConfig.TIMESTAMP_AFTER_MAX_MS, 0),
+            // Key message.timestamp.difference.max.ms (Topic): Kafka 3's key for both directions. It applies in each
+            // direction that has no limit of its own. Default: No limit.
             whole(TopicConfig.TIMESTAMP_DIFFERENCE_MAX_MS, 0),
             choice("compression.type", "producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")
                     .storedOnly("producer"),

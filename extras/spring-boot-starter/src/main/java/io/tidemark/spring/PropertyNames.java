@@ -63,12 +63,24 @@ final class PropertyNames {
         }
     }
 
+    // Key tidemark.enabled (Spring Boot): False turns the starter off. Default: true.
     static final ConfigKey ENABLED = new ConfigKey(Target.STARTER, "enabled");
+    // Key tidemark.broker-enabled (Spring Boot): False starts no broker, even if broker keys are set. Default: On if a
+    // broker key is set.
     static final ConfigKey BROKER_ENABLED = new ConfigKey(Target.STARTER, "broker.enabled");
+    // Key tidemark.machine-name (Spring Boot): Replicates the `StateMachine` bean under this name. Default: None.
     static final ConfigKey MACHINE_NAME = new ConfigKey(Target.STARTER, "machine.name");
+    // Key tidemark.machine-strict-results (Spring Boot): True makes the state machine's host unhealthy if its results
+    // differ from those of other hosts. Default: false.
     static final ConfigKey MACHINE_STRICT_RESULTS = new ConfigKey(Target.STARTER, "machine.strict.results");
+    // Key tidemark.client.bootstrap-servers (Spring Boot): Broker addresses, or a coordination URI. The start fails if
+    // no broker replies, unless the embedded broker is `FENCED`. Default: The embedded broker.
     static final ConfigKey BOOTSTRAP_SERVERS = new ConfigKey(Target.CLIENT, "bootstrap.servers");
 
+    // Key management.health.tidemark.enabled (Spring Boot): False removes the health indicator, and makes
+    // `management.health.tidemark.readiness.enabled` default to false. Default: true.
+    // Key management.health.tidemark.readiness.enabled (Spring Boot): True makes the application's readiness follow the
+    // broker at all times. False makes it independent of the broker. Default: Only until the first catch-up.
     static final String PREFIX = "tidemark";
 
     private static final Pattern IGNORED = Pattern.compile("[^a-z0-9]+");

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.ClientConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -166,7 +167,8 @@ final class TidemarkPropertiesTest {
 
     @Test
     void shouldDescribeEveryKeyToTheIde() throws IOException {
-        String json = MetadataGenerator.generate(Path.of("../../docs")).replaceAll("\\s*\\n\\s*", " ");
+        String json = Files.readString(Path.of("src/main/resources/META-INF/spring-configuration-metadata.json"))
+                .replaceAll("\\s*\\n\\s*", " ");
 
         for (String key : BrokerConfig.keys()) {
             assertDescribed(json, "tidemark." + key.replace('.', '-'), "\\w+");
@@ -180,8 +182,8 @@ final class TidemarkPropertiesTest {
 
     private static void assertDescribed(String json, String name, String type) {
         assertTrue(
-                json.matches(".*\"" + name + "\", \"type\" : \"java.lang." + type + "\", \"description\".*"),
-                () -> "add a row for the key to a table of the manual: key=" + name);
+                json.matches(".*\"" + name + "\", \"type\": \"java.lang." + type + "\", \"description\".*"),
+                () -> "describe the key and regenerate the metadata, as CONTRIBUTING.md explains: key=" + name);
     }
 
     private static TidemarkProperties read(String yaml, Map<String, Object> variables) throws IOException {

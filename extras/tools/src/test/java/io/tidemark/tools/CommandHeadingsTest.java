@@ -5,12 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.tools.CommandHeadings.Heading;
 import io.tidemark.tools.system.Terminal;
-import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -19,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 
-/** The headings above the commands, in the help and in the manual. */
+/** The headings above the commands in the help. */
 final class CommandHeadingsTest {
     private static final String HELP_COMMAND = "(?m)^  ([a-z-]+) ";
 
@@ -49,13 +46,6 @@ final class CommandHeadingsTest {
         String list = commandList(parser("log").getSubcommands().get("log"));
 
         assertEquals(List.of("dump", "verify", "recover", "salvage", "backup", "downgrade"), find(HELP_COMMAND, list));
-    }
-
-    @Test
-    void shouldUseTheSameHeadingsInTheManual() throws IOException {
-        String page = Files.readString(Path.of("../../docs/reference/cli.md"));
-
-        assertEquals(CommandHeadings.ALL, headings(page, "(?m)^## ", "(?m)^\\| `([a-z][a-z-]*)[ `]"));
     }
 
     /** Splits a text before each title, and returns the parts that list commands. */

@@ -12,16 +12,19 @@ import java.util.Locale;
 public enum MetricName {
     BROKER_FAILED(GAUGE, "1 if the broker has failed permanently"),
     REPLICAS_BROKEN(GAUGE, "Replicas that are offline because their log failed"),
+    DISK_LOW(GAUGE, "1 while appends are rejected because the disk is full up to its reserve"),
     PARTITIONS_FAILED(COUNTER, "Times that a log failure took a replica offline"),
     LANE_STALLS(COUNTER, "Times that a lane or its disk stalled beyond the session TTL"),
-    CONDUCTOR_STALLS(COUNTER, "Times that the conductor stalled, or the host stopped calling invoke()"),
+    CONDUCTOR_STALLS(
+            COUNTER,
+            "Times that the conductor (the coordination thread) stalled, or the application stopped calling invoke()"),
     CONDUCTOR_DROPPED(COUNTER, "Internal requests dropped because the conductor's queue was full"),
 
     RECORDS_APPENDED(COUNTER, "Records appended as leader or follower"),
     RECORDS_APPENDED_LOCAL(COUNTER, "Records appended by embedded clients, without a socket"),
     BATCHES_APPENDED(COUNTER, "Batches appended as leader or follower"),
     ACKS_SENT(COUNTER, "Produce requests acknowledged"),
-    PRODUCER_PAUSES(COUNTER, "Times that a connection was paused for a follower"),
+    PRODUCER_PAUSES(COUNTER, "Times that a producer's connection was paused so that a follower could catch up"),
     REQUESTS_DENIED(COUNTER, "Requests denied by access control"),
     REQUESTS_REFUSED(COUNTER, "Requests rejected by back pressure"),
     FETCH_REPLIES(COUNTER, "Replies to followers"),
@@ -33,11 +36,13 @@ public enum MetricName {
     DATA_BYTES_MAX(GAUGE, "The size limit of all logs, or -1"),
     LOG_TRUNCATIONS(COUNTER, "Log truncations"),
     LOG_BYTES_SCRUBBED(COUNTER, "Bytes of closed segments verified"),
-    COPY_OFFSETS(COUNTER, "Offsets by which replicas that are being added here have advanced, sampled every second"),
+    COPY_OFFSETS(COUNTER, "Offsets copied by the replicas that are being added to this broker, sampled every second"),
     THROTTLE_WAIT_MS(GAUGE, "Time until the replication throttle allows more records, sampled every second"),
     LOG_CORRUPTIONS(COUNTER, "Times that a log was found corrupt, at most once each time it is opened"),
-    CERTIFICATE_EXPIRY_SECONDS(GAUGE, "Time until the broker's TLS certificate expires; negative while it is invalid"),
-    COORDINATION_CONNECTED(GAUGE, "1 while the broker has a connected coordination session"),
+    CERTIFICATE_EXPIRY_SECONDS(
+            GAUGE,
+            "Time until a certificate of the broker's chain expires; negative while one is invalid, absent without TLS"),
+    COORDINATION_CONNECTED(GAUGE, "1 while the broker has a coordination session whose reads and watches work"),
     COORDINATION_READS(COUNTER, "Reads from the coordination service"),
     COORDINATION_WRITES(COUNTER, "Transactions sent to the coordination service"),
     COORDINATION_WATCHES(COUNTER, "Watches opened on the coordination service"),
@@ -52,7 +57,7 @@ public enum MetricName {
     TOPIC_BYTES_OUT(COUNTER, "Bytes of the topic sent to consumers", "topic"),
     REPLICATION_BYTES_IN(COUNTER, "Bytes appended as a follower"),
     REPLICATION_BYTES_OUT(COUNTER, "Bytes sent to followers"),
-    PRODUCE_ERRORS(COUNTER, "Produce requests that got an error, including those that clients retry"),
+    PRODUCE_ERRORS(COUNTER, "Produce requests that got an error, even if a retry succeeded"),
     COMMIT_LATENCY_SECONDS(HISTOGRAM, "Time from reading a batch with acks ALL to acknowledging it"),
     FSYNC_LATENCY_SECONDS(HISTOGRAM, "Duration of the fsyncs that commits of fsynced topics wait for"),
 
@@ -65,21 +70,23 @@ public enum MetricName {
     REPLICAS_INCONSISTENT(GAUGE, "Replicas that have stopped because an invariant was violated"),
     REPLICAS_HOSTED(GAUGE, "Replicas on this broker"),
     PARTITIONS_LED(GAUGE, "Partitions that this broker leads"),
-    PARTITIONS_UNDER_REPLICATED(GAUGE, "Led partitions with fewer ISR members than their replication factor"),
-    PARTITIONS_UNDER_MIN_ISR(GAUGE, "Led partitions that reject acks ALL because their ISR is too small"),
+    PARTITIONS_UNDER_REPLICATED(
+            GAUGE, "Partitions that this broker leads and whose ISR is smaller than their replication factor"),
+    PARTITIONS_UNDER_MIN_ISR(
+            GAUGE, "Partitions that this broker leads and that reject acks ALL because their ISR is too small"),
     PARTITIONS_OFFLINE(GAUGE, "Partitions in the whole cluster without a registered leader"),
-    PARTITION_HIGH_WATERMARK(GAUGE, "The end of the committed records of a led partition", "topic", "partition"),
-    PARTITION_LOG_END_OFFSET(GAUGE, "The end of the log of a led partition", "topic", "partition"),
+    PARTITION_HIGH_WATERMARK(GAUGE, "The end of the committed records, on the leader", "topic", "partition"),
+    PARTITION_LOG_END_OFFSET(GAUGE, "The end of the leader's log", "topic", "partition"),
     REPLICA_LAG_RECORDS(
             GAUGE, "The leader's log end minus the follower's last fetch offset", "topic", "partition", "replica"),
     REPLICA_LAG_MAX_RECORDS(GAUGE, "The largest lag of a follower of this broker"),
 
-    ENSEMBLE_MEMBERS(GAUGE, "Members of the embedded ZooKeeper"),
-    ENSEMBLE_MEMBER_VOTING(GAUGE, "1 while the member counts towards the quorum", "member"),
-    ENSEMBLE_MEMBER_LEADER(GAUGE, "1 while the member leads the ensemble", "member"),
+    ENSEMBLE_MEMBERS(GAUGE, "Members of the embedded ZooKeeper; 0 with any other service"),
+    ENSEMBLE_MEMBER_VOTING(GAUGE, "1 while the member counts towards the quorum; absent if unknown", "member"),
+    ENSEMBLE_MEMBER_LEADER(GAUGE, "1 while the member leads the ensemble; absent if unknown", "member"),
 
     GROUPS_REMOVED(COUNTER, "Idle groups whose offsets were removed, by retention or to make room"),
-    GROUPS_UNSAMPLED(GAUGE, "Groups without series because the sample is at its memory limit"),
+    GROUPS_UNSAMPLED(GAUGE, "Groups that have no series, because the sample of groups has reached its memory limit"),
     GROUP_MEMBERS(GAUGE, "Members of the group", "group"),
     GROUP_COMMITTED_OFFSET(GAUGE, "The group's committed offset", "group", "topic", "partition"),
     GROUP_LAG_RECORDS(GAUGE, "Offsets from the group's position to the last record", "group", "topic", "partition"),
@@ -87,15 +94,17 @@ public enum MetricName {
             GAUGE, "The age of the oldest open transaction in the partitions that the broker leads"),
 
     CONNECTIONS_OPEN(GAUGE, "Accepted connections of clients, embedded clients and other brokers"),
-    RING_USED_SLOTS(GAUGE, "Events from other threads that wait in the lane's ring", "lane"),
-    RING_CAPACITY_SLOTS(GAUGE, "The size of the ring, of which embedded clients may use half", "lane"),
+    RING_USED_SLOTS(GAUGE, "Events from other threads that wait in the lane's input queue", "lane"),
+    RING_CAPACITY_SLOTS(GAUGE, "The size of the lane's input queue. Embedded clients may fill half of it", "lane"),
     DISK_FREE_BYTES(GAUGE, "Usable space on the data directory's file system"),
     DISK_CAPACITY_BYTES(GAUGE, "The size of the data directory's file system"),
-    DISK_LOW(GAUGE, "1 while appends are rejected to keep the reserve free"),
     TOPIC_SIZE_BYTES(GAUGE, "The size of the topic's replicas on this broker", "topic"),
     MEMORY_USED_BYTES(GAUGE, "The estimated use of a part of memory.bytes", "budget"),
     MEMORY_LIMIT_BYTES(GAUGE, "The size of the budget", "budget"),
-    MEMORY_REJECTIONS(COUNTER, "Times that the full budget rejected, delayed or evicted something", "budget"),
+    MEMORY_REJECTIONS(
+            COUNTER,
+            "Times that the broker rejected, delayed or evicted something because the budget was full",
+            "budget"),
 
     PRODUCER_RECORDS_SENT(COUNTER, "Records acknowledged, or written with acks NONE"),
     PRODUCER_BATCHES_SENT(COUNTER, "Batches acknowledged, or written with acks NONE"),
@@ -112,8 +121,8 @@ public enum MetricName {
     CONSUMER_RETRIES(COUNTER, "Fetches that failed and are repeated"),
     CONSUMER_FETCH_LATENCY_SECONDS(HISTOGRAM, "Duration of fetches that returned records, including the wait for them"),
     CONSUMER_BUFFER_USED_BYTES(GAUGE, "Bytes of fetch replies that are not completely consumed"),
-    CONSUMER_PREFETCH_USED_BYTES(GAUGE, "Memory of fetched replies, and reserved for reads in flight"),
-    CONSUMER_PREFETCH_LIMIT_BYTES(GAUGE, "The limit of that memory, for all consumers of the client"),
+    CONSUMER_PREFETCH_USED_BYTES(GAUGE, "Memory that fetched replies hold, or that is reserved for fetches in flight"),
+    CONSUMER_PREFETCH_LIMIT_BYTES(GAUGE, "The limit on the memory for fetches, for all consumers of the client"),
     CONSUMER_PREFETCH_DISCARDS(
             COUNTER, "Replies that were discarded or evicted for lack of memory, to be fetched again"),
     CONSUMER_LAG_RECORDS(
@@ -122,7 +131,8 @@ public enum MetricName {
     LISTENER_FAILURES(COUNTER, "Failed attempts to handle a record or to store its dead letter", "group", "topic"),
     LISTENER_DEAD_LETTERS(COUNTER, "Dead letters stored", "group", "topic"),
     LISTENER_BUFFER_USED_BYTES(GAUGE, "Memory of the records that wait for their handler", "group", "topic"),
-    LISTENER_STUCK(GAUGE, "1 if the listener is stuck or has failed", "group", "topic"),
+    LISTENER_STUCK(
+            GAUGE, "1 if the listener is stuck at a record, cannot read or commit, or has failed", "group", "topic"),
     LISTENER_STUCK_OFFSET(GAUGE, "The offset of a record at which a partition is stuck", "group", "topic", "partition");
 
     private final String key = name().toLowerCase(Locale.ROOT).replace('_', '.');

@@ -5,11 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.coordination.Credentials;
-import io.tidemark.image.TopicConfig;
 import io.tidemark.metadata.AdminInboxJson;
+import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.security.ClientAuth;
-import io.tidemark.security.SecurityConfig;
-import io.tidemark.wire.AdminSettings;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the manual's reference tables, example files and class names. */
+/** Checks the manual's example files and class names. */
 final class ManualTest {
     private static final Path ROOT = Path.of("../..");
 
@@ -35,39 +33,20 @@ final class ManualTest {
     Path directory;
 
     @Test
-    void shouldListEveryBrokerKey() throws IOException {
-        Set<String> keys = new TreeSet<>(BrokerConfig.keys());
-        keys.removeAll(SecurityConfig.KEYS);
+    void shouldAlertOnlyOnMetricsThatExist() throws IOException {
+        Set<String> series = new TreeSet<>(find("tidemark_(\\w+)", page("operations/monitoring.md")));
+        assertTrue(series.contains("partitions_offline"));
 
-        assertEquals(
-                keys,
-                firstColumn(find("(?s)\\A(.*)## Topic keys", page("reference/config.md"))
-                        .get(0)));
-    }
+        for (MetricName metric : MetricName.values()) {
+            String suffix = switch (metric.type()) {
+                case COUNTER -> "_total";
+                case HISTOGRAM -> "_bucket";
+                case GAUGE -> "";
+            };
+            series.remove(metric.key().replace('.', '_') + suffix);
+        }
 
-    @Test
-    void shouldListEveryTopicKey() throws IOException {
-        Set<String> keys = new TreeSet<>(TopicConfig.NAMES);
-        keys.addAll(List.of(AdminSettings.MIN_ISR, AdminSettings.DURABILITY));
-
-        assertEquals(
-                keys,
-                firstColumn(find("(?s)## Topic keys(.*?)\n## ", page("reference/config.md"))
-                        .get(0)));
-    }
-
-    @Test
-    void shouldListEveryCounterAndCommand() throws IOException {
-        String names = String.join("\n", PublicNames.collect(directory));
-        Set<String> commands = new TreeSet<>(find("command tidemark (.+) --help", names));
-        List<String> groups = find("command tidemark (.+) \\S+ --help", names);
-        commands.removeAll(groups);
-
-        assertEquals(
-                new TreeSet<>(find("(?m)^counter (.+)", names)),
-                firstColumn(find("(?s)## Failures(.*)## Clients", page("reference/metrics.md"))
-                        .get(0)));
-        assertEquals(commands, firstColumn(page("reference/cli.md")));
+        assertEquals(Set.of(), series);
     }
 
     @Test
@@ -79,7 +58,7 @@ final class ManualTest {
 
     @Test
     void shouldLoadTheExampleForThreeHosts() throws IOException {
-        Properties keys = properties(example("operations/three-hosts.md", "properties")
+        Properties keys = properties(example("operations/production.md", "properties")
                 .replace("/etc/tidemark", directory.toString().replace('\\', '/')));
         for (String file : List.of("broker.pem", "cluster-ca.crt")) {
             Files.createFile(directory.resolve(file));
@@ -105,7 +84,7 @@ final class ManualTest {
 
     @Test
     void shouldLoadTheReassignmentExample() throws IOException {
-        byte[] plan = example("operations/operations.md", "json").getBytes(StandardCharsets.UTF_8);
+        byte[] plan = example("operations/topics.md", "json").getBytes(StandardCharsets.UTF_8);
 
         assertEquals(List.of(), AdminInboxJson.reassignments("plan", plan).problems());
     }
@@ -136,11 +115,6 @@ final class ManualTest {
         }
         assertTrue(names.contains("Log.append"));
         assertEquals(List.of(), missing);
-    }
-
-    /** Returns the lower-case names that start table rows, without arguments such as TOPIC. */
-    private static Set<String> firstColumn(String text) {
-        return new TreeSet<>(find("(?m)^\\| `([a-z][a-z0-9. -]*[a-z])[ `]", text));
     }
 
     private static String example(String name, String language) throws IOException {

@@ -5,36 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.security.internal.DevelopmentCa;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keeps the manual, the list of metrics and the snapshots in agreement. */
-class MetricsManualTest {
-    @Test
-    void shouldListEveryMetricWithItsTypeAndLabels() throws IOException {
-        List<String> documented = Files.readAllLines(Path.of("../docs/reference/metrics.md")).stream()
-                .filter(line -> line.startsWith("| `"))
-                .map(line -> line.substring(0, line.lastIndexOf(" | ")))
-                .sorted()
-                .toList();
-        List<String> defined = Stream.of(MetricName.values())
-                .map(name -> "| `" + name.key() + "` | " + name.type().name().toLowerCase(Locale.ROOT) + " | "
-                        + String.join(", ", name.labels()))
-                .sorted()
-                .toList();
-
-        assertEquals(defined, documented);
-    }
-
+/** Keeps the list of metrics and the snapshots in agreement. */
+class MetricNamesTest {
     @Test
     void shouldReportEveryCounterAndEveryMetricWithoutLabels(@TempDir Path root, @TempDir Path keys) {
         var security =

@@ -1,0 +1,65 @@
+package io.tidemark.tools.compat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import io.tidemark.tools.CommandTables;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Compares the generated parts of the manual and the starter's metadata with the code, or writes them again. */
+final class ReferencePagesTest {
+    private static final Path ROOT = Path.of("../..");
+    private static final String REGENERATE = "tidemark.regenerate";
+    private static final Pattern BLOCK = Pattern.compile("(?s)<!--generated:(\\S+)-->.*?<!--end-->");
+
+    private final List<String> stale = new ArrayList<>();
+
+    @Test
+    void shouldMatchTheCode(@TempDir Path directory) throws Exception {
+        List<DescribedKey> keys = KeyComments.read(ROOT);
+
+        comparePage("docs/reference/config.md", KeyTables.generate(keys));
+        comparePage("docs/reference/metrics.md", MetricTables.generate(directory));
+        comparePage("docs/reference/cli.md", CommandTables.generate());
+        compare(
+                "extras/spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json",
+                StarterMetadata.generate(keys));
+
+        assertEquals(List.of(), stale, "files are stale; run ./verify --test ReferencePagesTest -D" + REGENERATE);
+    }
+
+    /** The text outside the markers is written in the page itself. */
+    private void comparePage(String page, Map<String, String> tables) throws IOException {
+        Map<String, String> unplaced = new HashMap<>();
+        tables.forEach(
+                (name, table) -> unplaced.put(name.toLowerCase(Locale.ROOT).replace(' ', '-'), table));
+        String expected = BLOCK.matcher(Files.readString(ROOT.resolve(page))).replaceAll(block -> {
+            String table = unplaced.remove(block.group(1));
+            assertNotNull(table, "remove the unknown or repeated marker " + block.group(1) + " from " + page);
+            return "<!--generated:$1-->\n\n" + Matcher.quoteReplacement(table) + "\n<!--end-->";
+        });
+        assertEquals(Set.of(), unplaced.keySet(), "add <!--generated:NAME--><!--end--> for each table to " + page);
+        compare(page, expected);
+    }
+
+    private void compare(String name, String expected) throws IOException {
+        Path file = ROOT.resolve(name);
+        if (Boolean.getBoolean(REGENERATE)) {
+            Files.writeString(file, expected);
+        } else if (!Files.exists(file) || !Files.readString(file).equals(expected)) {
+            stale.add(name);
+        }
+    }
+}
