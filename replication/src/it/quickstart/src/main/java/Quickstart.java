@@ -1,3 +1,5 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.NewTopic;
@@ -16,11 +18,11 @@ public class Quickstart {
             client.admin().createTopic(NewTopic.builder("orders").partitions(1).build());
             try (var producer = client.producer();
                     var consumer = client.consumer()) {
-                producer.send("orders", "customer-7".getBytes(), "two pears".getBytes()).join();
+                producer.send("orders", "customer-7".getBytes(UTF_8), "two pears".getBytes(UTF_8)).join();
                 consumer.assign("orders");
                 consumer.seekToBeginning();
                 for (var record : consumer.poll(Duration.ofSeconds(5))) {
-                    System.out.println(record.offset() + " " + new String(record.value()));
+                    System.out.println(record.offset() + " " + new String(record.value(), UTF_8));
                 }
             }
         }
