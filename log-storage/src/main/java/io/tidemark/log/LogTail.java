@@ -37,6 +37,11 @@ import org.agrona.DirectBuffer;
  *
  * <p>Control batches and the records of aborted Kafka transactions are skipped. Records of a transaction that has no
  * marker in the log are returned.
+ *
+ * <p>If records were deleted before the tail read them, it throws {@link OffsetOutOfRangeException}; seek to that
+ * exception's {@code logStartOffset()}. After a truncation, open a new tail at its {@code truncationOffset()}. If a
+ * segment file is missing, the tail throws {@link MissingSegmentException}; restore the file, or open a tail after the
+ * offsets that the exception names.
  */
 public final class LogTail extends TailLoop implements AutoCloseable {
     private static final int ONE_BATCH = 1;

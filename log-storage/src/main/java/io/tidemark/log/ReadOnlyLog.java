@@ -89,7 +89,12 @@ public final class ReadOnlyLog implements AutoCloseable {
         return new ReverseCursor(new DirectoryBatches(reader, clock, toString(), this::requireOpen), offset);
     }
 
-    /** Opens a reader that starts at the given offset and waits for new records. */
+    /**
+     * Opens a reader that starts at the given offset and waits for new records.
+     *
+     * <p>It throws the same exceptions as a {@link LogTail}, but can take up to 20 ms to notice a deletion or
+     * truncation. It reports records that were lost in a crash as a truncation.
+     */
     public ReadOnlyTail tail(long fromOffset) {
         requireOpen();
         return tail(fromOffset, safeBelowAt(fromOffset));

@@ -11,6 +11,15 @@ public enum Acks {
     /**
      * Completes once the leader has appended the record. The record is lost, without an error, if the leader fails
      * before the next leader has fetched it. A planned leader change waits until the next leader has the record.
+     *
+     * <p>Planned changes are a clean stop, a preferred leader election, a reassignment and a drain. The leader rejects
+     * new records meanwhile, and the producer sends them to the next leader. A Kafka producer with {@code acks=0} does
+     * not retry, so it can lose those. After a whole cluster was stopped, a partition stays offline until a replica
+     * with its last records has started.
+     *
+     * <p>A stopping broker cannot protect the records if no running follower catches up within half of
+     * {@code close.timeout.ms}, or if it cannot write to the coordination store that a follower lacks them. It then
+     * logs a warning that names the partitions.
      */
     LEADER(1),
     /** Completes once every in-sync replica has the record and the topic's min ISR is met. The default. */

@@ -33,6 +33,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p><b>Threading:</b> one thread at a time; {@link #readBarrier}, {@link #readBarrierAsync}, {@link #wakeup()} and
  * {@link #close()} may be called from any thread.
+ *
+ * <p>If a leader or the group's coordinator is unreachable, the consumer keeps retrying, and logs a warning every 10 s.
+ * Members keep reading while they cannot reach the coordinator.
  */
 public interface Consumer extends AutoCloseable {
     /**
@@ -107,6 +110,9 @@ public interface Consumer extends AutoCloseable {
     /**
      * Stores the positions of all assigned partitions for the group, and waits until they are replicated. In a {@link
      * RecordHandler}, the record being handled is not included.
+     *
+     * <p>A member can commit offsets only for its own partitions. A consumer that uses {@code assign} can commit only
+     * while the group has no members.
      *
      * @throws CommitFailedException if the partitions may belong to another member now; poll to join again
      * @throws AuthorizationException if the group or a topic is denied; the offsets of the allowed topics of an
@@ -348,6 +354,8 @@ public interface Consumer extends AutoCloseable {
      * Like {@link #poll(Duration)}, without copying the records. If the handler throws, the position stays at
      * that record.
      *
+     * <p>The handler may call any method of the consumer except {@code poll}.
+     *
      * @param timeout the maximum wait; zero does not block
      * @param handler receives each record on the calling thread
      * @return the number of records delivered
@@ -392,6 +400,9 @@ public interface Consumer extends AutoCloseable {
      * all records that polls have returned, processed or not. Idempotent. The client stays open.
      *
      * <p>It waits up to 5 s for the commits.
+     *
+     * <p>This method commits and calls the {@link ConsumerRebalanceListener} only on the thread that polled last, or if
+     * that thread has ended. {@link Client#close()} does neither.
      */
     @Override
     void close();

@@ -8,6 +8,10 @@ import io.tidemark.wire.ErrorCode;
  *
  * <p>To continue, discard that state and seek to the beginning, or seek to {@link #position} to go on without the
  * deletions.
+ *
+ * <p>The check covers the tombstones that were first compacted after the consumer started reading. It does not track
+ * keys, so it also reports a tombstone for a key that the consumer never saw. Commits store the state of the check, so
+ * in a group it continues after a restart or a rebalance. A seek or an offset reset starts it again.
  */
 public final class MissedTombstonesException extends TidemarkException {
     private static final long serialVersionUID = 1L;

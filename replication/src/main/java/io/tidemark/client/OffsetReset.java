@@ -8,6 +8,9 @@ package io.tidemark.client;
  * subscribed from their beginning.
  *
  * <p>A consumer that uses {@code assign} commits no start, and applies the policy to every partition without an offset.
+ *
+ * <p>If a topic was deleted and created again, the position of such a consumer counts as outside the log. With
+ * {@link #LATEST}, it then continues at the beginning.
  */
 public enum OffsetReset {
     /** Starts at the beginning. A position outside the log throws {@link OffsetOutOfRangeException}. */

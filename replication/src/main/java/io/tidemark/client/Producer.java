@@ -51,6 +51,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch is filled at most to its topic's {@code max.message.bytes} and {@code segment.bytes}. Just after these
  * have changed, the broker may reject a batch that was filled under the old limits. Without idempotence, later records
  * can then overtake the records of that batch.
+ *
+ * <p>If the broker rejects a record, the producer sends the other records of its batch again. The reason is
+ * {@code BATCH_TOO_LARGE}, {@code INVALID_TIMESTAMP} for a timestamp outside the topic's limits, or
+ * {@code INVALID_REQUEST} for a record without a key in a compacted topic.
  */
 public interface Producer extends AutoCloseable {
     /**
@@ -498,6 +502,9 @@ public interface Producer extends AutoCloseable {
      * that was fenced before the expiry can then take the id again. At the broker's limit on ids, this call fails for a
      * new id with {@code GROUP_MAX_SIZE_REACHED}, and can be repeated.
      *
+     * <p>Several threads may send in the same transaction. If it times out, an operator aborts it or a broker restarts,
+     * the producer can abort it and begin a new one.
+     *
      * @throws IllegalStateException if the producer has no transactional id, or has not ended its last transaction
      */
     default void beginTransaction() {
@@ -509,6 +516,9 @@ public interface Producer extends AutoCloseable {
      *
      * <p>Pass the positions themselves, or a copy from {@link GroupPositions#withOffsets}. With positions that were
      * serialized, the consumer does not learn of the commit, and the first transaction after each rebalance fails.
+     *
+     * <p>To avoid a failure after a rebalance, a {@link ConsumerRebalanceListener} can commit the transaction, or abort
+     * it and call {@link Consumer#seekToCommitted()}.
      *
      * @param positions from {@link Consumer#groupPositions()}
      * @throws CommitFailedException if the consumer has lost the assignment under which it read the records

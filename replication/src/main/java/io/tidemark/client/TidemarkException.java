@@ -49,6 +49,11 @@ public class TidemarkException extends RuntimeException {
      * Returns whether the failed send or admin call may have taken effect, or still may. Sending the record again can
      * then store it twice.
      *
+     * <p>The outcome of a send is unknown if an attempt may have reached the broker, and the producer stops retrying
+     * before it learns the result. It stops at the delivery timeout or its limit of retries, when it is closed or its
+     * client fails, when authentication or authorization fails, and when the topic is deleted. It also stops if the
+     * broker can no longer recognize a duplicate, for example because it has evicted the producer.
+     *
      * @return false if the record was not stored, or the change was not made, and never will be
      */
     public boolean outcomeUnknown() {

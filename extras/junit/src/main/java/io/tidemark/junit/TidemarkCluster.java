@@ -43,6 +43,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * parameter. Failures are thrown; nothing exits the JVM.
  *
  * <p><b>Threading:</b> thread-safe.
+ *
+ * <p><b>Defaults:</b> each broker has one lane, 16 MiB segments and no disk reserve. {@code session.ttl.ms} and
+ * {@code replica.lag.max.ms} are 60 s. The brokers divide the default of {@code memory.bytes} among themselves.
  */
 public final class TidemarkCluster
         implements AutoCloseable,

@@ -28,7 +28,23 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 
-/** Adds the broker to the application's readiness state. With Actuator and Micrometer, adds health and meters too. */
+/**
+ * Adds the broker to the application's readiness state. With Actuator and Micrometer, adds health and meters too.
+ *
+ * <p><b>Readiness.</b> If the application publishes {@code REFUSING_TRAFFIC} itself, that state applies even if the
+ * broker is ready. An application keeps its own state if it has only a client, or defines an
+ * {@code ApplicationAvailability} bean. The starter publishes no {@code AvailabilityChangeEvent}, so ask that bean for
+ * the state. A stuck listener changes neither readiness nor liveness.
+ *
+ * <p><b>Health.</b> A state machine is {@code UP} when it is {@code READY}, {@code DOWN} when it is {@code DIVERGED},
+ * {@code STOPPED} or {@code CLOSED}, and otherwise {@code OUT_OF_SERVICE}. With an embedded ZooKeeper, the detail
+ * {@code ensembleMembers} has the state of each member. A bean named {@code tidemarkHealthIndicator} replaces the
+ * indicator.
+ *
+ * <p><b>Meters.</b> They have the tag {@code broker=ID}, {@code client=default} or {@code machine=NAME}. To replace
+ * them, define beans named {@code tidemarkBrokerMetrics}, {@code tidemarkClientMetrics} or
+ * {@code tidemarkMachineMetrics}.
+ */
 @AutoConfiguration(
         after = {TidemarkAutoConfiguration.class, TidemarkMachineAutoConfiguration.class},
         beforeName = "org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration")

@@ -59,7 +59,16 @@ public @interface TidemarkListener {
      */
     String batch() default "";
 
-    /** Errors that never make a dead letter, in addition to Spring's transient and connection exceptions. */
+    /**
+     * Errors that never make a dead letter, in addition to Spring's transient and connection exceptions.
+     *
+     * <p>By default, these types are temporary: {@code TransientDataAccessException},
+     * {@code RecoverableDataAccessException}, {@code DataAccessResourceFailureException},
+     * {@code CannotCreateTransactionException}, {@code ResourceAccessException}, {@code WebClientRequestException},
+     * {@code ConnectException}, and a {@code TidemarkException} that is retriable. So is a {@code SQLException} for a
+     * lost connection, a timeout, a deadlock or a serialization failure, or from a server that is read-only, out of
+     * resources or shutting down.
+     */
     Class<? extends Throwable>[] temporaryErrors() default {};
 
     /** Errors that skip the remaining attempts. Each overrides {@link #temporaryErrors} only if it extends one. */

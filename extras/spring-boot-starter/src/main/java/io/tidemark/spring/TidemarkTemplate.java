@@ -31,6 +31,11 @@ import org.springframework.core.ResolvableType;
  * stored. In a transactional listener, they are stored with the offset after the method has returned. Their futures
  * then complete at once, with {@link RecordPosition#NO_OFFSET}. On other threads, such a listener must send through its
  * {@link io.tidemark.client.Message}.
+ *
+ * <p>If the template is called on such a thread from a lambda, an anonymous class or the {@code Async} body of the
+ * running method, it throws, and the attempt fails. It cannot trace other sends to the method, such as those of another
+ * {@code Async} bean, a method reference or an overloaded method. It sends them outside the transaction, and warns once
+ * for each topic.
  */
 public final class TidemarkTemplate implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TidemarkTemplate.class);

@@ -334,6 +334,8 @@ public final class Replicated<C, R> implements AutoCloseable {
          * trim the log. If {@link StateMachine#restore} throws, the snapshot fails. By default, only the checksum is
          * verified. The spare runs on the snapshot's thread, and is closed afterwards if it is {@link AutoCloseable}.
          *
+         * <p>If the spare is a {@link PersistentStateMachine}, the host first calls its {@code open}.
+         *
          * @param factory returns a new, empty machine that shares no state or files with a running one
          */
         public Builder verifySnapshots(Supplier<? extends StateMachine<?, ?>> factory) {
