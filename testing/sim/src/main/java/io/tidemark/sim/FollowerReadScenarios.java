@@ -3,10 +3,14 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.ReadFrom;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.SnapshotBuilder;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -86,6 +90,14 @@ final class FollowerReadScenarios {
         scenario.restart(b);
         scenario.awaitInSync(b, true);
         reader.client().follow(SimClient.TOPIC);
+        // Another consumer reconnects the client to B. Otherwise the reader would first ask the leader.
+        Consumer other = reader.client()
+                .consumer(ConsumerConfig.builder()
+                        .readFrom(ReadFrom.NEAREST)
+                        .clientRack(b.rack)
+                        .build());
+        other.assign(SimClient.TOPIC);
+        other.poll(Duration.ZERO);
         scenario.runFor(5 * SECOND_NS);
         reader.consumer().resume(PARTITION);
         scenario.await("all is read", () -> reader.positionOf(0) == 11);
