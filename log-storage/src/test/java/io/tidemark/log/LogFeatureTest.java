@@ -231,10 +231,13 @@ class LogFeatureTest {
                 "feature=transactions, release=0.3; nothing was changed, use release 0.4",
                 () -> StoreLife.prepareDowngrade(data, "0.3"));
         assertThrows(IllegalArgumentException.class, () -> StoreLife.prepareDowngrade(data, "4"));
+        assertThrows(IllegalArgumentException.class, () -> StoreLife.prepareDowngrade(data, "0.1.0-SNAPSHOT"));
+        assertThrows(UnsupportedFormatException.class, () -> StoreLife.prepareDowngrade(data, "v0.3.1"));
+        assertEquals(Set.of(TRANSACTIONS), StoreLife.prepareDowngrade(data, "0.5"));
         assertFails(StorageException.class, "not a data directory", () -> StoreLife.prepareDowngrade(root, "0.4"));
         assertEquals(before, contents());
 
-        assertEquals(Set.of(TRANSACTIONS), StoreLife.prepareDowngrade(data, "0.4"));
+        assertEquals(Set.of(TRANSACTIONS), StoreLife.prepareDowngrade(data, "0.4.0"));
         assertTrue(SmallFile.readSealed(disk, LogFile.STORE_STATE.in(data)).startsWith("version=1\n"));
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             assertTrue(store.wasCleanlyStopped());

@@ -18,8 +18,10 @@ import java.util.Set;
 
 /** Derives the features of a data directory from its logs, and hands the directory to an earlier release. */
 public final class StoreFeatures {
-    /** The releases that cannot read a list of features, and therefore reject every directory that has one. */
-    private static final List<String> EARLIER_RELEASES = List.of("0.1", "0.2", "0.3", "0.4");
+    private static final List<String> EARLIER_RELEASES = List.of("0.1", "0.2", "0.3", "0.4", "0.5");
+
+    /** The releases before this one cannot read a list of features, and reject every directory that has one. */
+    private static final int FIRST_WITH_FEATURE_LIST = EARLIER_RELEASES.indexOf("0.5");
 
     private StoreFeatures() {}
 
@@ -59,7 +61,9 @@ public final class StoreFeatures {
     /** See {@code StoreLife.prepareDowngrade}. */
     @SuppressWarnings("try") // Only the closing matters.
     public static Set<LogFeature> prepareDowngrade(FileSystem fileSystem, Path directory, String release) {
-        if (!EARLIER_RELEASES.contains(release)) {
+        // No suffix is accepted, because five releases call themselves 0.1.0-SNAPSHOT.
+        final int target = EARLIER_RELEASES.indexOf(release.replaceFirst("^v?(\\d+\\.\\d+)(\\.\\d+)?$", "$1"));
+        if (target < 0) {
             throw new IllegalArgumentException(
                     "not an earlier release: release=" + release + "; choose one of " + EARLIER_RELEASES);
         }
@@ -72,14 +76,14 @@ public final class StoreFeatures {
             final StoreState state = withFoundArchives(new LogDirectories(fileSystem, directory), files.readState());
             for (final LogFeature feature : state.features()) {
                 final int since = EARLIER_RELEASES.indexOf(feature.since());
-                if (since < 0 || since > EARLIER_RELEASES.indexOf(release)) {
+                if (since < 0 || since > target) {
                     throw new UnsupportedFormatException("the data directory uses a feature that the release does not"
                             + " know: directory=" + directory + ", feature=" + feature.label() + ", release="
                             + release + "; nothing was changed, use release " + feature.since() + " or a later one"
                             + (feature == LogFeature.ARCHIVE ? ", or run 'tidemark remote detach' first" : ""));
                 }
             }
-            if (!state.features().isEmpty()) {
+            if (target < FIRST_WITH_FEATURE_LIST && !state.features().isEmpty()) {
                 files.writeStateForEarlierRelease(state);
             }
             return state.features();
