@@ -118,6 +118,12 @@
       <!-- The version that Kafka uses. -->
       <version>2.21.7</version>
     </dependency>
+    <!-- Without a provider, SLF4J prints a warning into the first result line of each fork. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-nop</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- For compiling only. peers/pom.xml has the run-time class paths. -->
     <dependency>
       <groupId>com.alipay.sofa</groupId>
