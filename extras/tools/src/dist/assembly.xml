@@ -15,17 +15,24 @@
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
-    <file>
-      <source>../../LICENSE</source>
-    </file>
-    <file>
-      <source>../../README.md</source>
-    </file>
   </files>
   <fileSets>
+    <!-- The manual and every file that it links to, at their paths in the repository. LinksTest reads this list. -->
     <fileSet>
-      <directory>../../docs</directory>
-      <outputDirectory>docs</outputDirectory>
+      <directory>../..</directory>
+      <outputDirectory/>
+      <includes>
+        <include>CHANGELOG.md</include>
+        <include>CONTRIBUTING.md</include>
+        <include>LICENSE</include>
+        <include>README.md</include>
+        <include>docs/**</include>
+        <include>examples/README.md</include>
+        <include>examples/src/main/**</include>
+        <include>extras/coordination-postgres/src/main/resources/**/schema.sql</include>
+        <include>jmh/*.md</include>
+        <include>replication/src/main/resources/tidemark-wire.xml</include>
+      </includes>
     </fileSet>
   </fileSets>
   <dependencySets>

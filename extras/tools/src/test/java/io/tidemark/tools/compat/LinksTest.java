@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +36,24 @@ final class LinksTest {
     void shouldResolveEveryLink() throws IOException {
         assertTrue(files(ROOT).contains(ROOT.resolve("docs/internals/testing.md")));
         assertEquals(List.of(), brokenLinks(ROOT));
+    }
+
+    @Test
+    void shouldResolveEveryLinkInTheCliArchive(@TempDir Path archive) throws IOException {
+        String descriptor = Files.readString(Path.of("src/dist/assembly.xml"));
+        List<String> includes = find(Pattern.compile("<include>(.*)</include>"), descriptor);
+        PathMatcher packaged = ROOT.getFileSystem().getPathMatcher("glob:{" + String.join(",", includes) + "}");
+        for (Path file : files(ROOT)) {
+            Path name = ROOT.relativize(file);
+            if (packaged.matches(name)) {
+                Files.createDirectories(archive.resolve(name).getParent());
+                Files.copy(file, archive.resolve(name));
+            }
+        }
+
+        assertTrue(Files.exists(archive.resolve("CHANGELOG.md")));
+        assertTrue(files(archive).stream().anyMatch(file -> file.endsWith("schema.sql")));
+        assertEquals(List.of(), brokenLinks(archive), "add each linked file to assembly.xml");
     }
 
     @Test
