@@ -447,7 +447,8 @@ function renderOverview(matches, isShown, pageSize) {
     ['Brokers up', `${brokers.filter(broker => broker.status !== 'DOWN').length} of ${brokers.length}`],
     ['Controller', cluster.controller === null ? 'None' : `Broker ${cluster.controller}`],
     ['Topics', count(topics.length), internal && `${internal} of them internal`],
-    ['Partitions', count(partitions.length)],
+    ['Partitions', count(partitions.length),
+      internal && `${count(partitions.filter(row => row.internal).length)} of them internal`],
     ['Consumer groups', count(groups.length)],
     releaseCard(brokers),
   ]);
@@ -458,7 +459,10 @@ function renderOverview(matches, isShown, pageSize) {
     matches(changeSubject(row)) || row.partitions.some(partition => matches(`${row.topic}-${partition}`))), 5);
   tables.topics.show(topics.filter(row =>
     isShown(row) && (matches(row.name) || row.rows.some(partition => matches(partitionName(partition))))), pageSize);
-  tables.partitions.show(partitions.filter(row => isShown(row) && matches(partitionName(row))), pageSize);
+  // A healthy internal partition appears only in a search, and in the view of its topic.
+  const isSearch = byId('filter').value.trim() !== '';
+  tables.partitions.show(partitions.filter(row =>
+    (isSearch || !row.internal || row.status !== 'ONLINE') && isShown(row) && matches(partitionName(row))), pageSize);
   tables.groups.show(groups.filter(row => matches(row.id) || topicsOf(row).some(matches)), pageSize);
 }
 

@@ -149,6 +149,7 @@ class StatusPageTest {
         checkTopicView();
         checkNavigation();
         checkResetsAndDeletion();
+        checkHealthyInternalPartitionsAreHidden();
         checkStaleData();
         assertEquals(List.of(), browser.errors());
     }
@@ -277,6 +278,24 @@ class StatusPageTest {
                 browser.evaluate(select("#missing") + ".hidden + ' ' + " + select("#settings") + ".hidden"));
         click("#back");
         browser.await("false", select("#topics") + ".hidden");
+    }
+
+    private void checkHealthyInternalPartitionsAreHidden() throws Exception {
+        ClusterImage healthy = withMoreTopics(COMPACTED);
+        show(status(healthy, 610, 0, 1), "610");
+        go("#filter=__groups");
+        assertEquals("1–1 of 1", browser.evaluate(text("#partitions .range")));
+        go("#filter=");
+        assertEquals("1–25 of 2001", browser.evaluate(text("#partitions .range")), "orders and constructor-0");
+
+        ClusterImage underReplicated = image().toBuilder()
+                .topic(healthy.topic(GroupsTopic.NAME).orElseThrow())
+                .partition(
+                        new PartitionId(new UUID(GroupsTopic.ID_HIGH, 1), 0),
+                        healthy.partition(Images.id(1000)).orElseThrow())
+                .build();
+        show(status(underReplicated, 600, 0, 1), "600");
+        assertEquals("1–25 of 2001", browser.evaluate(text("#partitions .range")), "orders and __groups-0");
     }
 
     private String rates() throws Exception {
