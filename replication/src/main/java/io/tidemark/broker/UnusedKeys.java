@@ -112,7 +112,8 @@ final class UnusedKeys {
         } else if (!roles.isEmpty() && !given.has("coordination") && !given.has("zookeeper.connect")) {
             given.problems()
                     .add("KRaft (process.roles) is not supported; set coordination to zk://HOST:PORT/PATH,"
-                            + " etcd://HOST:PORT/PATH, or local: for a single broker");
+                            + " etcd://HOST:PORT/PATH, postgresql://HOST/DATABASE/CLUSTER,"
+                            + " or local: for a single broker");
         }
     }
 }

@@ -100,8 +100,8 @@ public final class MetadataMigration {
      */
     public static MetadataSnapshot moveLive(MetadataStore from, MetadataStore to, MigrationOptions options) {
         if (from.isAbsent() || to.isAbsent()) {
-            throw new MigrationException("a live move needs a source that exists, and a ZooKeeper or etcd target:"
-                    + " from=" + from + ", to=" + to);
+            throw new MigrationException("a live move needs a source that exists, and a ZooKeeper, etcd or"
+                    + " PostgreSQL target: from=" + from + ", to=" + to);
         }
         from.await(to, (source, target) -> {
             LiveMove move = new LiveMove(source, target, new SecureRandom(), options::report);

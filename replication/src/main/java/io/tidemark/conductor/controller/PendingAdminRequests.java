@@ -102,7 +102,9 @@ final class PendingAdminRequests {
         return new AdminResult.Unanswered(
                 done.topic(),
                 request.timedOut + ", pendingBrokers=" + missing
-                        + "; they apply the change once they are reachable; check that they are running");
+                        + "; they apply the change once they are reachable; check that they are running, and that"
+                        + " the controller can reach the addresses that 'tidemark cluster describe' shows for them"
+                        + " (host, advertised.host)");
     }
 
     void acknowledged(int broker, List<StoredPartition> states, List<UUID> deleted) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.StoredPartition;
+import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.TopicChange;
 import io.tidemark.image.TopicState;
 import io.tidemark.partition.Durability;
@@ -33,6 +34,19 @@ class ReplicaRepliesTest {
         assertEquals(1, replies.tick(50));
         assertEquals(List.of(Set.of()), ends);
         assertFalse(replies.isBusy());
+    }
+
+    @Test
+    void shouldAdviseToCheckTheAddressOfABrokerThatDoesNotReply() {
+        PendingAdminRequests requests = new PendingAdminRequests(1);
+        List<AdminResult> results = new ArrayList<>();
+        long id = requests.begin(results::add, 0, 100);
+        requests.awaitReplicas(id, change());
+        requests.reply(id, new AdminResult.Done(Records.TOPIC));
+        requests.tick(100);
+
+        String message = ((AdminResult.Unanswered) results.get(0)).message();
+        assertTrue(message.contains("advertised.host"), message);
     }
 
     @Test

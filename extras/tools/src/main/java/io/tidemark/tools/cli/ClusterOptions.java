@@ -59,8 +59,8 @@ public final class ClusterOptions {
         @Option(
                 names = "--coordination",
                 paramLabel = "URI",
-                description = "The coordination service of the cluster, such as zk://HOST:PORT/PATH or"
-                        + " etcd://HOST:PORT/PATH.")
+                description = "The coordination service of the cluster, such as zk://HOST:PORT/PATH,"
+                        + " etcd://HOST:PORT/PATH or postgresql://HOST/DATABASE/CLUSTER.")
         private @Nullable String coordination;
     }
 

@@ -159,7 +159,7 @@ class LiveMoveTest {
     void shouldChangeNothingIfAStoreOrABrokerIsUnsuitable() {
         startCluster(1, zk);
         assertFails("not empty", move(zk, zk.replace("127.0.0.1", "localhost")));
-        assertFails("ZooKeeper or etcd target", move(zk, "local:" + root.resolve("new")));
+        assertFails("ZooKeeper, etcd or PostgreSQL target", move(zk, "local:" + root.resolve("new")));
         assertFails("holds no cluster", move(etcd, zk));
         assertFails("--live", CommandRun.of("metadata", "move", "--from", zk, "--to", etcd));
         assertTrue(
