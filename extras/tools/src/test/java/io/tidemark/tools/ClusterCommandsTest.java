@@ -236,6 +236,27 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void shouldStateTheRetentionBesideTheOutput() {
+        CommandRun created = on("topic", "create", "brief", "--partitions", "1", "--config", "retention.ms=7");
+        assertEquals(List.of("created topic=brief partitions=1 replicationFactor=1"), created.outLines());
+        assertEquals("retention: 7 ms", created.err().strip());
+
+        assertEquals("retention: 7 d", noteAfter("retention.ms=7d"));
+        assertEquals("retention: the brokers' retention.ms (7 days by default)", noteAfter("retention.ms="));
+        assertEquals("retention: no limit on time", noteAfter("retention.ms=-1"));
+        assertEquals("retention: no limit on time, 10 bytes per partition", noteAfter("retention.bytes=10"));
+        assertEquals("retention: no limit on time, 1536 MiB per partition", noteAfter("retention.bytes=1.5GiB"));
+        assertEquals(
+                "retention: no limit on time or size, because cleanup.policy=compact",
+                noteAfter("cleanup.policy=compact"));
+        assertEquals("", noteAfter("segment.ms=1h"));
+    }
+
+    private String noteAfter(String change) {
+        return on("topic", "alter", "brief", "--config", change).err().strip();
+    }
+
+    @Test
     void shouldDeleteTopics() {
         on("topic", "create", "doomed", "--partitions", "2");
         CommandRun produced = withInput("x\n", "produce", "--topic", "doomed", "--partition", "1");

@@ -81,6 +81,12 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
                 TopicPrinter.json(out(), topic);
             } else {
                 out().println(changes.isEmpty() ? "nothing was changed" : "changed topic=" + name + " " + changes);
+                if (RetentionNote.KEYS.stream().anyMatch(changes::containsKey)) {
+                    // The broker that replies may not have seen the change yet.
+                    TopicConfig seen = new TopicConfig(admin.describeTopic(name).settings());
+                    out().flush();
+                    err().println(RetentionNote.of(seen.with(changes).toMap()));
+                }
             }
         }
     }

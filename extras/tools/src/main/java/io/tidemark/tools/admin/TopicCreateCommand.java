@@ -90,6 +90,10 @@ final class TopicCreateCommand extends ClientCommand implements Runnable {
                 out().println((isCreated ? "created" : "exists") + " topic=" + name + " partitions="
                         + made.partitions().size() + " replicationFactor="
                         + made.replicationFactor());
+                if (isCreated) {
+                    out().flush();
+                    err().println(RetentionNote.of(made.settings()));
+                }
             }
         }
     }
