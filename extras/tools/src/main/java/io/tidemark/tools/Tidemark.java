@@ -118,7 +118,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
 
     static int run(Terminal terminal, Map<String, String> environment, String... args) {
         CommandLine line = commandLine(terminal, environment, args);
-        int exitCode = line.execute(KafkaOptions.translate(line, args));
+        int exitCode = line.execute(KafkaOptions.translate(line, HelpWords.translate(line, args)));
         // checkError flushes first.
         if (terminal.out().checkError() && exitCode == 0) {
             terminal.err()
@@ -140,6 +140,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         }
         commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         Examples.addTo(line);
+        OptionHeadings.addTo(line);
         CommandHeadings.addTo(line);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.registerConverter(Path.class, TextFiles::path);

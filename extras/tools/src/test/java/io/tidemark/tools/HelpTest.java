@@ -18,10 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 
-/** The examples in the help, and shell completion. */
+/** The help, its examples, and shell completion. */
 final class HelpTest {
     @Test
     @Tag("slow")
@@ -49,6 +51,39 @@ final class HelpTest {
         command.getSubcommands().values().stream()
                 .filter(child -> !child.getCommandSpec().usageMessage().hidden())
                 .forEach(HelpTest::checkExamples);
+    }
+
+    @Test
+    void shouldAcceptHelpAndVersionAsCommands() {
+        CommandLine root = parser();
+        Map.of(
+                        "help", "--help",
+                        "version", "--version",
+                        "help version", "--help",
+                        "help topic create", "topic create --help",
+                        "topic reassign help plan", "topic reassign plan --help",
+                        "broker help", "broker --help",
+                        "help topic delete -- orders", "topic delete --help",
+                        "topic create help", "topic create help",
+                        "consume version", "consume version",
+                        "broker --data help", "broker --data help")
+                .forEach((typed, meant) ->
+                        assertEquals(meant, String.join(" ", HelpWords.translate(root, typed.split(" ", -1)))));
+        assertEquals(CommandRun.of("log", "--help"), CommandRun.of("log", "help"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"produce, --brokers, 7", "topic create, --partitions, 7", "metadata move, --live, 14"})
+    void shouldListTheOptionsForTheCoordinationServiceApart(String command, String ownOption, int count) {
+        String help = CommandRun.of((command + " --help").split(" ", -1)).out();
+        String[] sections = help.split("Login and TLS for the coordination service:", -1);
+
+        assertTrue(sections[0].contains("\n      " + ownOption), help);
+        assertFalse(sections[0].contains("\n      --tls"), help);
+        assertEquals(
+                count,
+                sections[1].lines().filter(line -> line.startsWith("      --")).count(),
+                help);
     }
 
     @Test
