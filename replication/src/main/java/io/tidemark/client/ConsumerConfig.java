@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * @param enableAutoCommit whether {@code poll} and {@code close} commit the records of earlier polls; default false
  * @param autoCommitInterval the time between automatic commits; default 5 s
  * @param readFrom the replica to read from; default {@link ReadFrom#LEADER}
- * @param clientRack the rack that {@link ReadFrom#NEAREST} prefers; default: that of the embedded broker, if any
+ * @param clientRack the rack that {@link ReadFrom#NEAREST} prefers; default: that of the embedded broker, if any.
+ *     A consumer that reads from the leader ignores it, with a warning
  * @param isolationLevel which records of transactions are read; default {@link IsolationLevel#READ_UNCOMMITTED}
  */
 public record ConsumerConfig(

@@ -159,7 +159,7 @@ final class HostMonitor {
         final long ageMs = time == null ? -1 : Math.max(0, System.currentTimeMillis() - time.toEpochMilli());
         return List.of(
                 gauge("ready", "1 while the host is healthy", labels, state == State.READY ? 1 : 0),
-                gauge("diverged", "1 if its results are the odd ones", labels, status.resultsDiffer() ? 1 : 0),
+                gauge("diverged", "1 if its results differ from other hosts", labels, status.resultsDiffer() ? 1 : 0),
                 gauge("stopped", "1 if the host has failed permanently", labels, state == State.STOPPED ? 1 : 0),
                 gauge("applied.offset", "Offset of the last applied record", labels, status.appliedOffset()),
                 gauge("lag", "Committed records that are not applied", labels, status.lag()),

@@ -41,7 +41,7 @@ public enum MetricName {
     LOG_CORRUPTIONS(COUNTER, "Times that a log was found corrupt, at most once each time it is opened"),
     CERTIFICATE_EXPIRY_SECONDS(
             GAUGE,
-            "Time until a certificate of the broker's chain expires; negative while one is invalid, absent without TLS"),
+            "Time until the broker's certificate chain expires; negative while it is invalid, absent without TLS"),
     COORDINATION_CONNECTED(GAUGE, "1 while the broker has a coordination session whose reads and watches work"),
     COORDINATION_READS(COUNTER, "Reads from the coordination service"),
     COORDINATION_WRITES(COUNTER, "Transactions sent to the coordination service"),
