@@ -41,7 +41,7 @@ import picocli.CommandLine.Option;
 class BrokerCommand extends Subcommand implements Callable<Integer> {
     private static final String READY = "ready broker=";
 
-    private static final Duration GRACE = Duration.ofSeconds(30);
+    private static final Duration GRACE_MIN = Duration.ofSeconds(30);
 
     private static final String JAAS_KEY = "sasl.jaas.config";
     private static final Pattern SECRET_KEYS = ConfigKeys.anyOf(
@@ -131,12 +131,18 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         BrokerConfig checked = brokerConfig();
-        try (Shutdown shutdown = Shutdown.graceful(GRACE)) {
+        try (Shutdown shutdown = Shutdown.graceful(grace(checked.closeTimeout()))) {
             serve(checked, shutdown);
             out().println("closed broker=" + checked.brokerId());
             out().flush();
         }
         return 0;
+    }
+
+    /** Returns how long the JVM waits for the broker after a signal. The timeout applies to each of several steps. */
+    static Duration grace(Duration closeTimeout) {
+        Duration steps = closeTimeout.multipliedBy(3);
+        return steps.compareTo(GRACE_MIN) > 0 ? steps : GRACE_MIN;
     }
 
     private void serve(BrokerConfig checked, Shutdown shutdown) throws InterruptedException {
