@@ -305,7 +305,11 @@ public interface Admin {
 
     /**
      * Permanently deletes a partition's records below an offset, and waits until all in-sync replicas have done so.
-     * Other replicas follow when they catch up. Disk space is freed in whole segments.
+     * Other replicas follow when they catch up. Disk space is freed in whole segments. If such a replica becomes the
+     * leader before it has caught up, it serves the deleted records again.
+     *
+     * <p>The call is rejected for internal topics, and for topics whose {@code cleanup.policy} is {@code compact}
+     * without {@code delete}.
      *
      * @param beforeOffset the new log start offset, or -1 for the current end offset
      * @return the log start offset, which is higher than requested if those records were already deleted

@@ -5,6 +5,9 @@ import java.util.Objects;
 /**
  * The identity of a caller.
  *
+ * <p>The broker's log and an {@link Authorizer} get a certificate's subject in the JDK's form. The JDK encodes the less
+ * common attributes, so that {@code GN=Jo} appears as {@code 2.5.4.42=#0c024a6f}.
+ *
  * @param name the user name of a password login, or the name in a client certificate
  */
 public record Principal(String name) {
