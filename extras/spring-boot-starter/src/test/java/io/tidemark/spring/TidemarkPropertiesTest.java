@@ -182,7 +182,7 @@ final class TidemarkPropertiesTest {
 
     private static void assertDescribed(String json, String name, String type) {
         assertTrue(
-                json.matches(".*\"" + name + "\", \"type\": \"java.lang." + type + "\", \"description\".*"),
+                json.matches(".*\"" + name + "\", \"type\" : \"java.lang." + type + "\", \"description\".*"),
                 () -> "describe the key and regenerate the metadata, as CONTRIBUTING.md explains: key=" + name);
     }
 

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ final class ReferencePagesTest {
     private final List<String> stale = new ArrayList<>();
 
     @Test
+    @Tag("slow")
     void shouldMatchTheCode(@TempDir Path directory) throws Exception {
         List<DescribedKey> keys = KeyComments.read(ROOT);
 

@@ -28,7 +28,7 @@ final class StarterMetadata {
                 .forEach(key -> properties.put(key.names().get(0), key));
         return properties.entrySet().stream()
                 .map(property -> json(property.getKey(), property.getValue()))
-                .collect(Collectors.joining(",\n", "{\"properties\": [\n", "\n]}\n"));
+                .collect(Collectors.joining(",\n", "{\"properties\" : [\n", "\n]}\n"));
     }
 
     /** Some names are in several tables. */
@@ -43,9 +43,9 @@ final class StarterMetadata {
         String description = (key.meaning() + ". Default: " + key.shownDefault() + ".").replace("`", "");
         String value = key.rule().isEmpty() ? key.value() : key.rule();
         boolean isLiteral = key.rule().isEmpty() ? !value.isEmpty() : value.matches("true|false");
-        return "  {\"name\": " + quote(property) + ", \"type\": "
-                + quote(type(key).getName()) + ", \"description\": " + quote(description)
-                + (isLiteral ? ", \"defaultValue\": " + quote(value) : "") + "}";
+        return "  {\"name\" : " + quote(property) + ", \"type\" : "
+                + quote(type(key).getName()) + ", \"description\" : " + quote(description)
+                + (isLiteral ? ", \"defaultValue\" : " + quote(value) : "") + "}";
     }
 
     private static Class<?> type(DescribedKey key) {
