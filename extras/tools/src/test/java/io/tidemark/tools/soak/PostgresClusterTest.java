@@ -9,7 +9,6 @@ import io.tidemark.tools.CommandRun;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
-import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Ports;
 import io.tidemark.tools.system.TemporaryChange;
@@ -119,7 +118,7 @@ class PostgresClusterTest {
     /** With min ISR 1, the broker that missed the lost commits could lead alone, and reuse acknowledged offsets. */
     @Test
     @Tag("long")
-    void shouldStopUntilARebuildIfThePromotedStandbyLacksCommits() throws IOException {
+    void shouldRepairThePromotedStandbyThatLacksCommitsWhenBothBrokersRun() throws IOException {
         startWithStandby("async");
         startCluster(2, 1);
         // Paused, so that it writes no checkpoint that the standby lacks.
@@ -137,27 +136,10 @@ class PostgresClusterTest {
         primary.close();
         sql(standby.start(), "SELECT pg_promote()");
 
-        awaitRejection(1);
+        await("the repair", () -> brokers.get(1).process().tail().contains("the repair waits for brokers [2]"));
         brokers.get(2).start();
-        awaitRejection(2);
-        await(
-                "the sessions to be overdue",
-                () -> sql(
-                                standby,
-                                "SELECT count(*) FROM tidemark_sessions"
-                                        + " WHERE renewed + remaining_ms * interval '1 ms' > now()")
-                        .equals("0"));
-        CommandRun rebuild = CommandRun.of("metadata", "rebuild", "--to", uri, data(1).toString(), data(2).toString());
-        assertEquals(0, rebuild.exitCode(), rebuild.describe());
-        brokers.values().forEach(Server::start);
         awaitHealthy();
         checkRecords();
-    }
-
-    private void awaitRejection(int id) {
-        ChildProcess process = brokers.get(id).process();
-        assertTrue(process.awaitEnd(WAIT), process::tail);
-        assertTrue(process.tail().matches("(?s).*back in time.*tidemark metadata rebuild.*"), process::tail);
     }
 
     private void startWithStandby(String mode) throws IOException {
