@@ -53,9 +53,11 @@ final class ProducerIds {
     static boolean isCreatedBetween(long producerId, TransactionRecord after, int beforeEpoch) {
         int afterEpoch = after.grantedIn();
         long later = Math.floorMod(producerId / EPOCH_UNIT - afterEpoch, EPOCHS);
-        // One coordinator creates two if the id has expired, or has used up its epochs.
+        long stored = after.ref().producerId();
+        // One coordinator creates two if the id has expired, or has used up its epochs. Only its own counters are
+        // comparable, and a resumed record has the producer id of an earlier coordinator.
         boolean isLater =
-                later > 0 || counterOf(producerId) - counterOf(after.ref().producerId()) > 0;
+                producerId / EPOCH_UNIT != stored / EPOCH_UNIT || counterOf(producerId) - counterOf(stored) > 0;
         return isLater && later < (long) beforeEpoch - afterEpoch;
     }
 

@@ -155,6 +155,19 @@ final class TransactionCoordinatorTest {
         assertEquals(ErrorCode.UNKNOWN_TRANSACTIONAL_ID, add(replaced));
     }
 
+    // The resumed record expires, and the grant of the next producer id is lost. Both ids have the same counter.
+    @Test
+    void shouldRecognizeALostProducerIdThatFollowedAResumedOne() {
+        TransactionRef resumed = init(TransactionRef.NONE);
+        loseFrom(log.end);
+        end(resumed, false);
+        long successorId = new ProducerIds(new Host(epoch, epoch)).next(ID);
+
+        loseFrom(log.end);
+
+        assertContinues(new TransactionRef(successorId, (short) 0, TransactionRef.ANY));
+    }
+
     private void assertContinues(TransactionRef producer) {
         assertEquals(ErrorCode.UNKNOWN_PRODUCER, add(producer));
         assertEquals(ErrorCode.NONE, end(producer, false));
