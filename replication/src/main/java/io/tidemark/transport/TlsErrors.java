@@ -57,7 +57,8 @@ final class TlsErrors {
             return certificate + "has expired or is not valid yet; renew it, or check the clocks";
         }
         return detail.matches("No (subject alternative|name matching).*")
-                ? certificate + "is for another host name; add this one to its subject alternative names"
+                ? certificate + "is for another host name; connect by that name, or"
+                        + " add this one to its subject alternative names"
                 : certificate + "is not trusted; check ssl.truststore.location";
     }
 

@@ -65,7 +65,8 @@ public abstract class BackendCall<T> {
                     + "; it may have been applied or may be applied later"));
         } else {
             fail(new ConnectionLostException(calls.service() + " not reached: " + details()
-                    + "; check the address and that the servers are running"));
+                    + "; check the address and that the servers are running; if they require TLS, check the options"
+                    + " --tls-key and --tls-trust, or the keys coordination.tls.*"));
         }
         // A call that the user cancelled is released only here.
         end();

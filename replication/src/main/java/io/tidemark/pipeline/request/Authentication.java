@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Authentication {
     private static final String TLS_REQUIRED =
-            "the broker requires TLS; set security.protocol=SSL or SASL_SSL, and ssl.truststore.location";
+            "the broker requires TLS; set security.protocol=SSL or SASL_SSL, and ssl.truststore.location"
+                    + " (a command reads them from --command-config FILE)";
 
     private final BrokerSecurity security;
     private final MessageReader reader = new MessageReader();

@@ -232,8 +232,9 @@ final class ReassignmentPlan {
             if (count > ids.size()) {
                 final String topic = rows.get(i).topic().name();
                 throw new IllegalArgumentException("too few brokers: topic=" + topic + ", replicas=" + need.size()
-                        + ", brokers=" + ids.stream().sorted().toList() + "; name at least " + need.size()
-                        + " running brokers that are not drained, or choose a lower replication factor for the topic");
+                        + ", brokers=" + ids.stream().sorted().toList() + "; the plan needs " + need.size()
+                        + " running brokers that are not drained, so start, add or name more,"
+                        + " or choose a lower replication factor for the topic");
             }
             final BitSet held = bits(need.held());
             BitSet allowed = held;
