@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #create} returns an in-memory store and {@link #open} a durable one, in which a commit becomes visible only
  * after it is fsynced. Sessions and ephemeral keys end with the process. After a disk failure, sessions expire, writes
- * in flight have an unknown outcome and later calls fail. Reopen the store to recover its durable state.
+ * in flight have an unknown outcome and later calls fail. The store then keeps trying to write a new journal. If its
+ * state in memory may be wrong, the failure lasts until you reopen the store.
  *
  * <p>With {@link #create()}, a daemon thread renews and expires sessions; it starts with the first session and stops on
  * {@link #close}. With {@link #create(LongSupplier)} there is no thread: the owner advances a virtual clock and then
