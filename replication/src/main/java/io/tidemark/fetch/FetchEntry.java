@@ -23,6 +23,9 @@ final class FetchEntry {
 
     int leaderEpoch;
     long fetchOffset;
+    /** Where the reply starts. It is above {@link #fetchOffset} in a fetch ahead, and acknowledges nothing. */
+    long readOffset;
+
     int lastFetchedEpoch;
     long cleanedOffset;
     long logStartOffset;
@@ -56,7 +59,7 @@ final class FetchEntry {
     long divergingEndOffset = -1;
     /** The entry's share of the reply being built. */
     int payloadLength;
-    /** The offset of the last data sent, or -1. A repeated fetch of it suggests corruption. */
+    /** The fetch offset when data was last sent, or -1. A later read from there suggests corruption. */
     long sentDataAt = -1;
 
     long sentHighWatermark = -1;
@@ -78,7 +81,10 @@ final class FetchEntry {
 
     /** Arms the entry with the position in a request. */
     void onListed(FetchRequestDecoder.PartitionsDecoder listed) {
-        if (fetchOffset != listed.fetchOffset()) {
+        // The field is negative before schema version 4.
+        long listedReadOffset = Math.max(listed.fetchOffset(), listed.readOffset());
+        if (readOffset != listedReadOffset) {
+            readOffset = listedReadOffset;
             cold.reset();
         }
         if (!hasReaders || listed.fetchOffset() <= fetchOffset || listed.leaderEpoch() != leaderEpoch) {

@@ -268,7 +268,7 @@ public final class FetchService {
         }
         if (partition == null || entry.code != ErrorCode.NONE) {
             entry.session.makeReady(entry);
-        } else if (entry.fetchOffset < partition.log.logEndOffset()) {
+        } else if (entry.readOffset < partition.log.logEndOffset()) {
             entry.session.makeReady(entry);
         } else {
             queueIfOffsetsChanged(entry, partition);
@@ -460,16 +460,16 @@ public final class FetchService {
         try {
             long end = partition.log.logEndOffset();
             int maxBytes = replyBytesMax - chosenBytes;
-            if (entry.fetchOffset >= end) {
+            if (entry.readOffset >= end) {
                 return false;
             }
-            if (entry.cold.isCold(partition, entry.fetchOffset, maxBytes, nowNs)) {
+            if (entry.cold.isCold(partition, entry.readOffset, maxBytes, nowNs)) {
                 // The next reply may have more room.
                 load(entry, partition, replyBytesMax);
                 return false;
             }
-            partition.log.read(entry.fetchOffset, maxBytes, end, slice);
-            corruption.requireOffsets(partition, entry.fetchOffset, slice);
+            partition.log.read(entry.readOffset, maxBytes, end, slice);
+            corruption.requireOffsets(partition, entry.readOffset, slice);
             if (!slice.isOpen()) {
                 return false;
             }
@@ -487,7 +487,7 @@ public final class FetchService {
             entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;
         }
-        if (entry.fetchOffset == entry.sentDataAt
+        if (entry.readOffset == entry.sentDataAt
                 ? corruption.fenceIfCorrupt(partition, slice)
                 : corruption.fenceIfWrongEpoch(partition, slice)) {
             slice.close();
@@ -505,7 +505,7 @@ public final class FetchService {
                 loads,
                 entry.isCatchingUp() ? LoadScheduler.Kind.CATCH_UP : LoadScheduler.Kind.URGENT,
                 entry.session.connection,
-                new ColdRead.Pages(partition, entry.fetchOffset, maxBytes, this::onAppended));
+                new ColdRead.Pages(partition, entry.readOffset, maxBytes, this::onAppended));
     }
 
     private void chooseOffsetUpdates(FetchSession session) {

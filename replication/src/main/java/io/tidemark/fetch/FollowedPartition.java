@@ -15,7 +15,14 @@ public final class FollowedPartition {
     LeaderConnection leader;
 
     int leaderEpoch = -1;
+    /** Where the requested batches start. They are appended only if the log ends there. */
     long requestedOffset = -1;
+    /** The start of the batches in the current reply that are appended after the next request. */
+    long deferredStart;
+    /** The end of those batches, or {@link Log#NO_OFFSET} if there are none. */
+    long deferredEnd = Log.NO_OFFSET;
+    /** Whether the last request that listed the partition asked for batches beyond the log end. */
+    boolean hasFetchedAhead;
     /** The correlation id of the last request that listed the partition. */
     long requestId;
     /** Whether the partition is queued for the next request. */
@@ -88,6 +95,11 @@ public final class FollowedPartition {
      */
     boolean accepts(int repliedEpoch, long repliedId) {
         return repliedEpoch == leaderEpoch && repliedId >= requestId;
+    }
+
+    /** Drops the replies to all requests so far. */
+    void ignoreReplies() {
+        requestId = Long.MAX_VALUE;
     }
 
     public boolean isHeld() {

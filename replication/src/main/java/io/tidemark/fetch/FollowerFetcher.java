@@ -1,6 +1,7 @@
 package io.tidemark.fetch;
 
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.Log;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Transport;
 import io.tidemark.wire.PartitionLanes;
@@ -85,6 +86,7 @@ public final class FollowerFetcher {
             leader.add(partition);
         }
         partition.leaderEpoch = leaderEpoch;
+        partition.deferredEnd = Log.NO_OFFSET;
         partition.backingOff = false;
         partition.held = false;
         leader.enqueue(partition);

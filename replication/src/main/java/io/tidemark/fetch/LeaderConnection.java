@@ -1,7 +1,6 @@
 package io.tidemark.fetch;
 
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.Eviction;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
@@ -16,6 +15,7 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.FetchReplyDecoder;
+import io.tidemark.wire.sbe.FetchRequestDecoder;
 import io.tidemark.wire.sbe.FetchRequestEncoder;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import java.util.ArrayDeque;
@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A fetch acknowledges everything below its offset. If the topic requires fsync, the partition is left out of
  * requests until its log is flushed.
+ *
+ * <p>A replica that is catching up <em>fetches ahead</em>: it requests the next batches before it appends those of a
+ * reply, so that the leader sends while it writes. That request too acknowledges only the log end.
  */
 final class LeaderConnection implements ConnectionHandler {
     /** Further partitions go into the next request. The leader parks only the last request of such a series. */
@@ -66,6 +68,7 @@ final class LeaderConnection implements ConnectionHandler {
     private final FetchSize size;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
+    private final ReplyApplier applier;
     private final PartitionMap<FollowedPartition> partitions = new PartitionMap<>();
     private final ArrayDeque<FollowedPartition> queued = new ArrayDeque<>();
     private final ArrayList<FollowedPartition> requested = new ArrayList<>();
@@ -101,6 +104,7 @@ final class LeaderConnection implements ConnectionHandler {
         this.broker = broker;
         this.lane = lane;
         this.size = new FetchSize(fetcher.config().maxBytes());
+        this.applier = new ReplyApplier(fetcher, this, partitions);
         this.backOffNs = fetcher.config().backOffMinNs();
         this.dueNs = Long.MIN_VALUE;
     }
@@ -391,10 +395,18 @@ final class LeaderConnection implements ConnectionHandler {
         if (newest && forgotten.isEmpty()) {
             failedLogs.clear();
         }
-        onPartitions(reply, frame);
+        boolean hasDeferred = applier.apply(reply, frame, newest && mayFetchAhead(reply));
         confirmations.onReply(reply, partitions);
+        if (hasDeferred) {
+            sendFetch(receivedNs);
+            applier.appendDeferred(reader.fetchReply(frame.buffer(), frame.headerIndex(), frame.headerLength()), frame);
+        }
         long nowNs = fetcher.sink().freshNowNs();
         fetcher.onAppended(nowNs - receivedNs);
+        if (hasDeferred) {
+            // Only the wait that remains is a reason for larger replies.
+            startWait(nowNs);
+        }
         size.onReply(requestedBytes, frame.payloadLength(), nowNs - startNs, nowNs);
         if (nowNs >= nextCleanedCheckNs) {
             nextCleanedCheckNs = nowNs + CLEANED_CHECK_NS;
@@ -402,22 +414,11 @@ final class LeaderConnection implements ConnectionHandler {
         }
     }
 
-    private void onPartitions(FetchReplyDecoder reply, Frame frame) {
-        long repliedId = reply.correlationId();
-        int index = frame.payloadIndex();
-        int end = index + frame.payloadLength();
-        for (FetchReplyDecoder.PartitionsDecoder p : reply.partitions()) {
-            int length = p.payloadLength();
-            if (length < 0 || length > end - index) {
-                throw new WireFormatException("payload does not fit its frame: message=FetchReply, payloadLength="
-                        + length + ", left=" + (end - index));
-            }
-            FollowedPartition partition = partitions.get(p.topicIdHigh(), p.topicIdLow(), p.partition());
-            if (partition != null && partition.accepts(p.leaderEpoch(), repliedId)) {
-                onPartition(partition, p, frame.buffer(), index);
-            }
-            index += length;
-        }
+    /** An earlier leader ignores the read offset. An unusual size is negotiated again for each request. */
+    private boolean mayFetchAhead(FetchReplyDecoder reply) {
+        return reply.actingVersion() >= FetchRequestDecoder.PartitionsDecoder.readOffsetSinceVersion()
+                && requestedBytes == fetcher.config().maxBytes()
+                && requestedBytes == size.bytes();
     }
 
     /** An idle partition is not listed in requests, so the leader would not learn its cleaned offset. */
@@ -425,76 +426,6 @@ final class LeaderConnection implements ConnectionHandler {
         if (partition.cleanedOffset() != partition.reportedCleanedOffset) {
             fetcher.refetch(partition);
         }
-    }
-
-    private void onPartition(
-            FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p, DirectBuffer buffer, int index) {
-        ErrorCode code = ErrorCode.of(p.code());
-        ReplicaSink sink = fetcher.sink();
-        partition.leaderTombstoneLimit = Math.max(0, p.tombstoneLimit());
-        partition.log.inheritTombstoneRemoval(Math.max(0, p.removedBelow()));
-        boolean ok;
-        if (code == ErrorCode.NONE && p.payloadLength() == 0) {
-            sink.onOffsetUpdate(partition, p.highWatermark(), p.logStartOffset());
-            onPrefixConfirmed(partition, p);
-            return;
-        } else if (code == ErrorCode.NONE && partition.requestedOffset != partition.log.logEndOffset()) {
-            // The log end changed since the request, so fetch again. Offsets may have gaps, so the log itself could not
-            // detect missing records.
-            ok = true;
-        } else if (code == ErrorCode.NONE) {
-            if (p.firstAgeMs() > 0) {
-                partition.log.replicaRetention().beginSegment();
-            }
-            ok = sink.onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
-            onPrefixConfirmed(partition, p);
-        } else if (code == ErrorCode.DIVERGED) {
-            ok = diverged(partition, p);
-        } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
-            Eviction eviction = evictionIn(p);
-            ok = sink.onOutOfRange(partition, eviction);
-            partition.isNewCopy |= ok && eviction.fromOffset() < eviction.toOffset();
-        } else if (code == ErrorCode.OFFSET_NOT_AVAILABLE && partition.reportedStart != p.logStartOffset()) {
-            partition.reportedStart = p.logStartOffset();
-            sink.onBehindEviction(partition, evictionIn(p));
-            ok = false;
-        } else {
-            ok = false;
-        }
-        if (partition.leader == this) {
-            if (ok) {
-                enqueue(partition);
-            } else {
-                fetcher.backOff(partition, sink.nowNs());
-            }
-        }
-    }
-
-    /** Ages are negative in the reply of a leader before schema version 4. */
-    private static void onPrefixConfirmed(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
-        if (p.ageMs() > 0) {
-            partition.log.replicaRetention().adoptAge(p.agedBelow(), p.ageMs());
-        }
-        if (p.firstAgeMs() > 0) {
-            partition.log.replicaRetention().adoptFirstAge(p.firstAgeMs());
-        }
-        partition.isNewCopy &= partition.log.logEndOffset() < p.highWatermark();
-    }
-
-    /** The range is empty if the leader has evicted nothing, or is too old to tell. */
-    private static Eviction evictionIn(FetchReplyDecoder.PartitionsDecoder p) {
-        long fromOffset = p.partitionStartOffset() < 0 ? p.logStartOffset() : p.partitionStartOffset();
-        return new Eviction(fromOffset, p.logStartOffset(), EpochHistory.NO_EPOCH, Math.max(0, p.evictionLimitBytes()));
-    }
-
-    /** Returns false if nothing was truncated, because an immediate retry would get the same reply. */
-    private boolean diverged(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
-        long logEndOffset = partition.log.logEndOffset();
-        int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
-        boolean ok = fetcher.sink().onDiverged(partition, p.divergingEpoch(), p.divergingEndOffset());
-        return ok
-                && (partition.log.logEndOffset() != logEndOffset
-                        || LogEpochs.lastBatchEpoch(partition.log) != lastEpoch);
     }
 
     private boolean sendFetch(long nowNs) {
@@ -514,8 +445,8 @@ final class LeaderConnection implements ConnectionHandler {
         int forgottenCount = Math.min(forgotten.size(), REQUEST_PARTITIONS_MAX);
         boolean more = !queued.isEmpty() || forgotten.size() > forgottenCount;
         int waitMs = more || size.tryProbe() ? 0 : fetcher.config().maxWaitMs();
-        if (replied) {
-            // Otherwise a reply of the previous size may be on its way.
+        if (replied && !inRead) {
+            // Otherwise a reply of the previous size may be on its way, or still in the buffer.
             requestedBytes = current.reserveReply(wantedBytes());
         }
         FetchRequestEncoder request = writer.fetchRequest();
@@ -543,11 +474,15 @@ final class LeaderConnection implements ConnectionHandler {
         confirmations.drainTo(request);
         replied = false;
         dueNs = nowNs + waitMs * MILLISECOND_NS + fetcher.config().replyTimeoutNs();
-        requestedAtNs = fetcher.sink().freshNowNs();
-        appendNsAtRequest = fetcher.appendNs();
+        startWait(fetcher.sink().freshNowNs());
         current.send(writer.buffer(), 0, writer.length());
         current.flush();
         return true;
+    }
+
+    private void startWait(long nowNs) {
+        requestedAtNs = nowNs;
+        appendNsAtRequest = fetcher.appendNs();
     }
 
     /** A leader of schema version 0 does not check that a reply and its last batch fit a frame. */
@@ -575,13 +510,16 @@ final class LeaderConnection implements ConnectionHandler {
     private static void encode(FetchRequestEncoder.PartitionsEncoder entry, FollowedPartition partition, long nowNs) {
         UUID topicId = partition.id.topicId();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
-        partition.requestedOffset = partition.log.logEndOffset();
+        long logEndOffset = partition.log.logEndOffset();
+        partition.requestedOffset = Math.max(logEndOffset, partition.deferredEnd);
+        partition.hasFetchedAhead = partition.requestedOffset > logEndOffset;
         partition.reportedCleanedOffset = partition.cleanedOffset();
         entry.topicIdHigh(topicId.getMostSignificantBits())
                 .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(partition.id.partition())
                 .leaderEpoch(partition.leaderEpoch)
-                .fetchOffset(partition.requestedOffset)
+                .fetchOffset(logEndOffset)
+                .readOffset(partition.requestedOffset)
                 .flushedOffset(partition.log.flushedOffset())
                 .cleanedOffset(partition.reportedCleanedOffset)
                 .logStartOffset(partition.log.logStartOffset())

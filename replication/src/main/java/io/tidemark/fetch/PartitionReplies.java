@@ -59,7 +59,7 @@ final class PartitionReplies {
             return;
         }
         if (batches != null && entry.isCatchingUp()) {
-            AgeReports.encodeCopied(reply, partition.log, entry.fetchOffset, batches);
+            AgeReports.encodeCopied(reply, partition.log, entry.readOffset, batches);
         } else if (entry.ages.isPending()) {
             entry.ages.encodeNext(reply, partition.log);
             entry.session.queueOffsetUpdate(entry);

@@ -162,7 +162,7 @@ public final class Schema {
                                 .since(2)
                                 .fields(1)
                                 .since(4)
-                                .fields(16))
+                                .fields(24))
                         .group(shape("forgotten", 20).since(1).fields(1))
                         .since(2)
                         .group(shape("confirmed", 28)));

@@ -178,6 +178,7 @@ final class SampleRequests {
                 .partition(0)
                 .leaderEpoch(state.leaderEpoch())
                 .fetchOffset(1)
+                .readOffset(1)
                 .flushedOffset(0)
                 .lastFetchedEpoch(0);
         request.forgottenCount(1).next().topicIdHigh(high).topicIdLow(low).partition(1);

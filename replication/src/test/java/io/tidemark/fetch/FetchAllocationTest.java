@@ -222,6 +222,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
                 .partition(ID.partition())
                 .leaderEpoch(epoch)
                 .fetchOffset(follower.position)
+                .readOffset(follower.position)
                 .flushedOffset(0)
                 .diskFull((short) 0)
                 .cleanedOffset(0)
