@@ -115,6 +115,22 @@ class StackOverflowTest {
     }
 
     @Test
+    void shouldKeepAppendingAfterALongRunOfSmallRecords() throws Exception {
+        final int run = 3000;
+        final byte[] value = new byte[100];
+        try (Log log = Log.open(directory)) {
+            for (int i = 0; i < run; i++) {
+                log.append(value);
+            }
+
+            overflow(() -> log.append(value), () -> assertFalse(log.isFailed()));
+        }
+        try (Log log = Log.open(directory)) {
+            assertEquals(run + SUCCESSES, log.read(0, Integer.MAX_VALUE).size());
+        }
+    }
+
+    @Test
     void shouldCloseCompletely() throws Exception {
         final Log log = Log.open(directory);
         log.append(new byte[10]);

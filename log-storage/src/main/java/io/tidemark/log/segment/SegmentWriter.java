@@ -11,6 +11,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.thread.Headroom;
 import java.io.IOException;
+import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
@@ -92,6 +93,7 @@ public final class SegmentWriter {
 
     private static final int LARGE_STEP_STALLS_MIN = 8;
 
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, BIG_ENDIAN);
     private static final ByteBuffer ZEROS =
             ByteBuffer.allocateDirect(LARGE_STEP).asReadOnlyBuffer();
 
@@ -441,6 +443,44 @@ public final class SegmentWriter {
         }
     }
 
+    /** Whether {@link #store} would put a batch into the mapping without allocating or deciding anything anew. */
+    public boolean isPreparedFor(int length, long lastOffset) {
+        final int at = segment.size();
+        return isMapped
+                && balance == BALANCE_MAX
+                && smallBatches > WRITES_PER_FSYNC_MAX
+                && segment.fsyncs() == fsyncsSeen
+                && at >= staleEnd
+                && length < PAGE
+                && length <= Math.min(allocated, limit) - at
+                && lastOffset - segment.baseOffset() <= Integer.MAX_VALUE
+                && !index.isFull();
+    }
+
+    /** Like {@link #store}, if this writer {@linkplain #isPreparedFor is prepared}. */
+    public boolean storePrepared(byte[] batch, int length, long baseOffset, int leaderEpoch) {
+        final int at = segment.size();
+        final int skipped = BatchDescriptor.MAGIC;
+        try {
+            buffer.putBytes(at + skipped, batch, skipped, length - skipped);
+            return completeMapped(at, length, baseOffset, leaderEpoch, (long) LONGS.get(batch, length - Long.BYTES));
+        } catch (final Error e) {
+            // As in store.
+            staleEnd = at + length;
+            synchronized (this) {
+                allocated = at;
+            }
+            throw e;
+        }
+    }
+
+    /** Like {@link #publish}, after {@link #storePrepared}. */
+    public void publishPrepared(long lastOffset, int length, long maxTimestamp) {
+        final int at = segment.size();
+        index.add(lastOffset, at, length, maxTimestamp);
+        segment.publish(at + length);
+    }
+
     private boolean storeAtEnd(
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
@@ -534,6 +574,13 @@ public final class SegmentWriter {
         if (stamp != null) {
             stamp.store(target, at);
         }
+        return completeMapped(
+                at, length, baseOffset, leaderEpoch, batch.getLong(from + length - Long.BYTES, BIG_ENDIAN));
+    }
+
+    /** Stores the start of a batch after the rest, and returns whether its first and last eight bytes read back. */
+    private boolean completeMapped(int at, int length, long baseOffset, int leaderEpoch, long lastWord) {
+        final MutableDirectBuffer target = buffer;
         final long stated = (long) length - BatchDescriptor.LENGTH_OVERHEAD;
         // The epoch follows the length.
         target.putLong(
@@ -546,9 +593,8 @@ public final class SegmentWriter {
         target.putLong(at + BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
         // Prevents the compiler from serving the loads below from registers.
         VarHandle.acquireFence();
-        final int tail = length - Long.BYTES;
         return target.getLong(at + BatchDescriptor.BASE_OFFSET, BIG_ENDIAN) == baseOffset
-                && target.getLong(at + tail) == batch.getLong(from + tail);
+                && target.getLong(at + length - Long.BYTES, BIG_ENDIAN) == lastWord;
     }
 
     private void write(ChannelWriter channel, DirectBuffer batch, int from, int length, int staged) throws IOException {

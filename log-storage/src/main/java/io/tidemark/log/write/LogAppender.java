@@ -203,7 +203,7 @@ public final class LogAppender {
 
     /** Like {@link #appendBuilt}, for a batch of {@link SingleRecordEncoder}, which most logs need only store. */
     @SuppressWarnings("ReferenceEquality") // A change of the configuration replaces the object.
-    long appendSingle(DirectBuffer batch, int length) {
+    long appendSingle(SingleRecordEncoder batch, int length, long timestamp) {
         final LogConfig config = settings.config();
         final int leaderEpoch = segments.epochs().latest();
         final long offset = end();
@@ -212,12 +212,38 @@ public final class LogAppender {
                 || length > context.batchBytesMax()
                 || offset >= Long.MAX_VALUE - 1) {
             plainConfig = isPlain(config) ? config : null;
-            return appendBuilt(batch, length);
+            return appendBuilt(batch.buffer(), length);
         }
         status.requireWritable();
         segments.remote().gate().require(offset);
-        store(batch, 0, length, offset, leaderEpoch, false);
-        return offset;
+        final SegmentWriter writer = active.writer();
+        if (writer == null || isHeld || active.hasRequests() || !writer.isPreparedFor(length, offset)) {
+            store(batch.buffer(), 0, length, offset, leaderEpoch, false);
+            return offset;
+        }
+        // Unlike storeBatch, this reads no field back from the batch, and holds no rare branch to recompile for.
+        appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
+        boolean isPublishing = false;
+        try {
+            if (!writer.storePrepared(batch.bytes(), length, offset, leaderEpoch)) {
+                throw status.fail("write to mapped memory failed verification", null);
+            }
+            isPublishing = true;
+            writer.publishPrepared(offset, length, timestamp);
+            segments.publishEnd(offset + 1);
+            return offset;
+        } catch (final InternalError e) {
+            throw status.fail("mapped memory cannot be accessed", e);
+        } catch (final Error e) {
+            // As in storeBatch. There may be no stack for a call.
+            if (isPublishing && status.failure == null) {
+                status.failure = e;
+            }
+            if (status.failure != null && e instanceof OutOfMemoryError) {
+                throw status.fail("batch cannot be appended", e);
+            }
+            throw e;
+        }
     }
 
     private boolean isPlain(LogConfig config) {

@@ -42,7 +42,7 @@ public final class RecordAppender {
                 Headroom.requireStack();
                 encoder = new SingleRecordEncoder();
             }
-            return appender.appendSingle(encoder.buffer(), encoder.encode(nowMs, key, value));
+            return appender.appendSingle(encoder, encoder.encode(nowMs, key, value), nowMs);
         }
         final BatchBuilder batch = builderFor(keyLength, valueLength);
         batch.append(nowMs, key, value);

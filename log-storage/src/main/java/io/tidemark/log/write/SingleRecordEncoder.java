@@ -5,6 +5,8 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordDescriptor;
 import io.tidemark.log.memory.Buffers;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
@@ -17,6 +19,8 @@ public final class SingleRecordEncoder {
 
     /** Attributes, timestamp delta, offset delta and header count, which are all 0. */
     private static final int ZERO_FIELDS = 4;
+
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, BIG_ENDIAN);
 
     private final byte[] bytes = new byte[BatchDescriptor.HEADER_LENGTH + RecordDescriptor.OVERHEAD_MAX + PAYLOAD_MAX];
     private final MutableDirectBuffer buffer = Buffers.wrap(bytes);
@@ -45,15 +49,19 @@ public final class SingleRecordEncoder {
         bytes[at++] = 0;
         at = putField(putField(at, key), value);
         bytes[at++] = 0;
-        buffer.putInt(BatchDescriptor.LENGTH, at - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
+        INTS.set(bytes, BatchDescriptor.LENGTH, at - BatchDescriptor.LENGTH_OVERHEAD);
         crc.reset();
         crc.update(bytes, BatchDescriptor.ATTRIBUTES, at - BatchDescriptor.ATTRIBUTES);
-        buffer.putInt(BatchDescriptor.CRC, (int) crc.getValue(), BIG_ENDIAN);
+        INTS.set(bytes, BatchDescriptor.CRC, (int) crc.getValue());
         return at;
     }
 
     public DirectBuffer buffer() {
         return buffer;
+    }
+
+    byte[] bytes() {
+        return bytes;
     }
 
     private static int sizeOf(byte @Nullable [] field) {
