@@ -7,6 +7,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordFields;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.memory.RawMemory;
+import java.nio.MappedByteBuffer;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,10 @@ public final class RecordCursor {
     private int batchesEnd;
     /** Whether those bytes are read in place, where a change after their verification need not be noticed. */
     private boolean isTrusted;
+    /** Without the JVM flag, the file that holds such bytes. It may be unmapped while the buffer is empty. */
+    private @Nullable MappedByteBuffer mapping;
+    /** Where the buffer starts in that file. */
+    private int origin;
 
     RecordCursor() {}
 
@@ -67,6 +72,8 @@ public final class RecordCursor {
     /** Lets {@link #tryNext} continue from the current uncompressed batch to the verified ones that follow it. */
     void follow(int index, int end, boolean isInPlace) {
         isTrusted = isInPlace && buffer.byteArray() == null;
+        mapping = isTrusted && RawMemory.base(buffer) instanceof MappedByteBuffer file ? file : null;
+        origin = mapping == null ? 0 : buffer.wrapAdjustment();
         batchIndex = index;
         batchesEnd = end;
     }
@@ -99,6 +106,13 @@ public final class RecordCursor {
         }
         final int left = recordCount - 1 - number;
         if (left == 0) {
+            if (mapping != null) {
+                if (tryNextSingle(mapping, limit, end, offsetMin)) {
+                    return offsetMin;
+                }
+                // Other kinds of batches pay for one attempt in each window.
+                mapping = null;
+            }
             return tryNextBatch(batches, limit, end, offsetMin);
         }
         final int recordEnd = record.read(batches, next, limit, delta + 1, lastDelta - left + 1, isTrusted);
@@ -109,6 +123,39 @@ public final class RecordCursor {
         next = recordEnd;
         delta = record.offsetDelta();
         return baseOffset + delta;
+    }
+
+    /**
+     * Takes only a batch as {@link Log#append(byte[], byte[])} writes it. Most of its fields are constants, and no read
+     * tests the type of the memory, which makes this faster than {@link #tryNextBatch}.
+     */
+    private boolean tryNextSingle(MappedByteBuffer file, int index, int end, long offset) {
+        final int at = origin + index;
+        if (end - index < BatchDescriptor.HEADER_LENGTH || file.getInt(at + BatchDescriptor.RECORD_COUNT) != 1) {
+            return false;
+        }
+        final int size = BatchDescriptor.LENGTH_OVERHEAD + file.getInt(at + BatchDescriptor.LENGTH);
+        if (size < BatchDescriptor.HEADER_LENGTH
+                || size > end - index
+                || file.getLong(at + BatchDescriptor.BASE_OFFSET) != offset
+                || file.get(at + BatchDescriptor.MAGIC) != BatchDescriptor.MAGIC_VALUE
+                // The last offset delta follows the attributes.
+                || file.getLong(at + BatchDescriptor.ATTRIBUTES) >>> Short.SIZE != 0
+                || file.getLong(at + BatchDescriptor.PRODUCER_ID) != -1
+                || !record.readSingle(file, origin, index + BatchDescriptor.HEADER_LENGTH, index + size)) {
+            return false;
+        }
+        baseOffset = offset;
+        lastDelta = 0;
+        isAppendTime = false;
+        baseTimestamp = file.getLong(at + BatchDescriptor.BASE_TIMESTAMP);
+        recordCount = 1;
+        batchIndex = index;
+        limit = index + size;
+        next = index + size;
+        number = 0;
+        delta = 0;
+        return true;
     }
 
     /** Takes only a whole, uncompressed batch outside any transaction, with one range check for its header. */
@@ -167,6 +214,7 @@ public final class RecordCursor {
     /** Skips the remaining records. */
     void finish() {
         batchesEnd = 0;
+        mapping = null;
         recordCount = 0;
         isStreamed = false;
         trim();

@@ -1,6 +1,7 @@
 package io.tidemark.log.format;
 
 import io.tidemark.log.memory.RawMemory;
+import java.nio.MappedByteBuffer;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -131,6 +132,61 @@ public final class RecordFields {
         headersOffset = index + end;
         headersCount = 0;
         return index + end;
+    }
+
+    /**
+     * Like {@link #readCommon}, for a trusted record that ends at the limit and whose deltas are 0. Returns false for
+     * any other bytes, valid or not.
+     *
+     * @param origin where index 0 is in the file, which is big-endian
+     */
+    public boolean readSingle(MappedByteBuffer file, int origin, int index, int limit) {
+        if (limit - index < PREFIX_BYTES_MAX) {
+            return false;
+        }
+        // Each shift moves the next byte to read into the lowest place.
+        long ahead = Long.reverseBytes(file.getLong(origin + index));
+        int at = index;
+        int length = (byte) ahead;
+        if (length < 0) {
+            ahead >>= Byte.SIZE;
+            at++;
+            length = (length & 0x7f) | (byte) ahead << 7;
+        }
+        // The attributes and both deltas, three zeros, lie between the length and that of the key.
+        final int key = (byte) (ahead >> 32);
+        final int keyAt = at + 5;
+        if (length != 2L * (limit - at - 1) || (int) ahead >> Byte.SIZE != 0) {
+            return false;
+        }
+        at = keyAt;
+        ahead >>= 40;
+        if (key != 1) {
+            at += key >> 1;
+            if (key < 0 || (key & 1) != 0 || limit - at < Short.BYTES) {
+                return false;
+            }
+            ahead = (file.get(origin + at) & 0xff) | file.get(origin + at + 1) << Byte.SIZE;
+        }
+        int value = (byte) ahead;
+        if (value < 0) {
+            at++;
+            value = (value & 0x7f) | (byte) (ahead >> Byte.SIZE) << 7;
+        }
+        at++;
+        final int left = limit - 1 - at;
+        if (left < 0 || value != 2 * left || (left < LONG_VALUE_BYTES && file.get(origin + limit - 1) != 0)) {
+            return false;
+        }
+        timestampDelta = 0;
+        offsetDelta = 0;
+        keyOffset = keyAt;
+        keyLength = decode(key);
+        valueOffset = at;
+        valueLength = left;
+        headersOffset = limit;
+        headersCount = 0;
+        return true;
     }
 
     private static int decode(int zigZag) {
