@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Saves and restores the state of a log's idempotent producers. The caller maintains the producer table and schedules a
- * snapshot at each segment roll and before closing. A restart reads only the newest snapshot that matches the log, and
- * the batches after it.
+ * snapshot when one {@linkplain #isWantedAt is due} and before closing. A replay reads only the newest snapshot that
+ * matches the log, and the batches after it.
  *
  * <p>A snapshot that is missing, corrupt, from a divergent log or written by Kafka only causes more batches to be read.
  *
@@ -126,18 +126,20 @@ public final class LogProducers {
     }
 
     private @Nullable ProducerSnapshot newestSnapshot(long start) {
-        // The lock excludes truncation and deletion while the files are read.
+        // The flush lock excludes truncation and retention, and the monitor the writing of snapshots.
         synchronized (status.flushLock()) {
-            final long end = segments.view().endOffset();
-            files.forgetAbove(end);
-            for (final long offset : files.between(start, end)) {
-                final ProducerSnapshot snapshot = files.read(offset);
-                if (snapshot != null && isProven(snapshot, offset)) {
-                    // An incomplete snapshot must be replaced even if the log does not grow.
-                    if (!snapshot.mayLackTransactions()) {
-                        files.markRead(offset);
+            synchronized (files) {
+                final long end = segments.view().endOffset();
+                files.forgetAbove(end);
+                for (final long offset : files.between(start, end)) {
+                    final ProducerSnapshot snapshot = files.read(offset);
+                    if (snapshot != null && isProven(snapshot, offset)) {
+                        // An incomplete snapshot must be replaced even if the log does not grow.
+                        if (!snapshot.mayLackTransactions()) {
+                            files.markRead(offset);
+                        }
+                        return snapshot;
                     }
-                    return snapshot;
                 }
             }
         }
@@ -160,18 +162,19 @@ public final class LogProducers {
     }
 
     /**
-     * Returns whether a snapshot is due before a batch, because that batch starts a segment.
+     * Returns whether a snapshot is due before a batch, because that batch starts a segment, or because the segment has
+     * grown by 1 to 4 MiB since the last snapshot, and by at least 32 times that snapshot's size.
      *
      * @param baseOffset the base offset of a batch that was just appended
      * @return false for the first batch of the log
      */
     public boolean isWantedAt(long baseOffset) {
-        return baseOffset == segments.view().active().baseOffset()
+        return (baseOffset == segments.view().active().baseOffset() || files.isDue())
                 && baseOffset > segments.view().startOffset();
     }
 
     /**
-     * Schedules a snapshot to be written by maintenance or on close, replacing any pending one. Has no effect if the
+     * Schedules a snapshot to be written by maintenance or on close. It may replace a pending one. Has no effect if the
      * newest snapshot is at this offset.
      *
      * @param offset the exclusive end of the batches that the table covers, at most the log end offset

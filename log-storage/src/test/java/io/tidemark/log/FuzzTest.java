@@ -156,7 +156,7 @@ class FuzzTest {
         final ByteBuffer offsetBytes = ByteBuffer.allocate(4096);
         final ByteBuffer timeBytes = ByteBuffer.allocate(4096);
         assertEquals(40, offsets.encode(0, 20_000, offsetBytes));
-        assertEquals(40, times.encode(0, timeBytes));
+        assertEquals(40, times.encode(0, times.entryCount(), timeBytes));
         final byte[] goodOffsets = bytes(offsetBytes.flip());
         final byte[] goodTimes = bytes(timeBytes.flip());
         int rejected = 0;

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param isImported whether it was written elsewhere and has not been opened here
  * @param hasFailed whether a write or fsync failed, after which the kernel may have dropped unflushed pages
  * @param isOnlyCopy whether no leader can replace what is missing
+ * @param mayBeReplaced whether another program may have replaced the files of its data directory
  * @param copied null unless the files were copied while the log ran. Then {@code flushedOffset} is that of the
  *     original, and this is what the manifest says about the segments
  */
@@ -34,14 +35,20 @@ public record LogEvidence(
         boolean isImported,
         boolean hasFailed,
         boolean isOnlyCopy,
+        boolean mayBeReplaced,
         @Nullable SegmentsHash copied) {
 
     /** A log that has just been created. */
     public static final LogEvidence NEW =
-            new LogEvidence(LastStop.PROCESS_ENDED, 0, 0, 0, false, 0, false, false, false, null);
+            new LogEvidence(LastStop.PROCESS_ENDED, 0, 0, 0, false, 0, false, false, false, false, null);
 
     public boolean isLiveCopy() {
         return copied != null;
+    }
+
+    /** Whether the files have all that the log wrote to them, with or without an fsync. */
+    boolean wasOnlyKilled() {
+        return lastStop == LastStop.PROCESS_ENDED && !hasFailed && !isImported && !mayBeReplaced && !isLiveCopy();
     }
 
     /** Returns the evidence for a copy of a running log that is known to reach an offset. */
@@ -56,6 +63,7 @@ public record LogEvidence(
                 isImported,
                 hasFailed,
                 isOnlyCopy,
+                mayBeReplaced,
                 copied);
     }
 

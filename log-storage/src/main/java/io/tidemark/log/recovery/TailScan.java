@@ -9,6 +9,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.segment.BatchScanner;
+import io.tidemark.log.segment.FlushedPrefix;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.PooledBuffer;
 import io.tidemark.log.segment.SegmentDirectory;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the offsets, epochs and checksums of the segments from the recovery point on, builds their indexes, and finds
  * where the log ends. It accepts a torn tail, throws for anything else, and changes no file. Single use, one thread.
+ *
+ * <p>After a kill it skips each segment's {@link FlushedPrefix}, whose batches are checked when they are read.
  */
 final class TailScan {
     private final SegmentDirectory logDir;
@@ -73,13 +76,15 @@ final class TailScan {
         final FoundSegment segment = found.get(number);
         final boolean isLast = number == found.size() - 1;
         final long nextBase = isLast ? Long.MAX_VALUE : found.get(number + 1).baseOffset;
-        final IndexBuilder builder = new IndexBuilder(logDir, segment.baseOffset);
+        endOffset = segment.baseOffset;
+        final FlushedPrefix prefix = skipFlushed(segment, nextBase);
+        final IndexBuilder builder = prefix != null ? prefix.indexes() : new IndexBuilder(logDir, segment.baseOffset);
         segment.index = builder.index();
         segment.times = builder.times();
-        endOffset = segment.baseOffset;
         try (FileHandle file = fileSystem.open(segment.path, OpenMode.READ);
                 PooledBuffer window = PooledBuffer.acquire()) {
-            final BatchScanner scanner = new BatchScanner(file, 0, segment.size, true, window.bytes());
+            final int from = prefix != null ? prefix.sizeBytes() : 0;
+            final BatchScanner scanner = new BatchScanner(file, from, segment.size, true, window.bytes());
             String problem = null;
             while (problem == null && scanner.next()) {
                 if (endOffset == nextBase && scanner.baseOffset() >= nextBase) {
@@ -119,9 +124,34 @@ final class TailScan {
         }
     }
 
+    /** Continues behind a segment's flushed prefix and returns it, or returns null if anything is in doubt. */
+    private @Nullable FlushedPrefix skipFlushed(FoundSegment segment, long nextBase) throws IOException {
+        final FlushedPrefix prefix =
+                evidence.wasOnlyKilled() ? FlushedPrefix.read(logDir, segment.baseOffset, segment.size) : null;
+        if (prefix == null || prefix.endOffset() > nextBase) {
+            return null;
+        }
+        final LeaderEpochs before = epochs;
+        try (FileHandle file = fileSystem.open(segment.path, OpenMode.READ)) {
+            if (!prefix.findEpochs(file, segment.baseOffset, lastEpoch, this::addEpoch)) {
+                epochs = before;
+                return null;
+            }
+        }
+        lastEpoch = epochs.latest();
+        endOffset = prefix.endOffset();
+        batchesEnd = endOffset;
+        segment.doubtFrom = prefix.sizeBytes();
+        return prefix;
+    }
+
+    private void addEpoch(BatchScanner batch) {
+        epochs = epochs.with(batch.leaderEpoch(), batch.baseOffset());
+    }
+
     private void accept(BatchScanner scanner, FoundSegment segment, IndexBuilder builder) {
         builder.add(scanner.lastOffset(), (int) scanner.position(), scanner.sizeInBytes(), scanner.maxTimestamp());
-        epochs = epochs.with(scanner.leaderEpoch(), scanner.baseOffset());
+        addEpoch(scanner);
         secondLastEpoch = lastEpoch;
         lastEpoch = scanner.leaderEpoch();
         endOffset = scanner.lastOffset() + 1;

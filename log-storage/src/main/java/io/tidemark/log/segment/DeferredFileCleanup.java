@@ -6,14 +6,14 @@ import io.tidemark.log.io.NoDescriptorException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
  * Deletes or trims files once their mappings are no longer leased, since trimming a mapped file would crash its
- * readers. Thread-safe; I/O runs under the monitor, which is not on a hot path.
+ * readers. Thread-safe; the monitor guards the entries. An action can take long, so it runs under a lock of its own,
+ * for which a truncation waits only if its own file is pending.
  */
 public final class DeferredFileCleanup {
     /** An operation on a file. */
@@ -35,39 +35,67 @@ public final class DeferredFileCleanup {
 
     private final Map<Path, Entry> entries = new LinkedHashMap<>();
 
+    /** Held while actions run. Taken before the monitor. */
+    private final Object actionLock = new Object();
+
     public DeferredFileCleanup() {}
 
     /** Schedules an action. It replaces any earlier one for the file and also waits for that one's mappings. */
-    public synchronized void add(Path file, List<MappedFile> mappings, FileAction action) {
-        final Entry entry = entries.computeIfAbsent(file, key -> new Entry());
-        entry.mappings.addAll(mappings);
-        entry.action = action;
+    public void add(Path file, List<MappedFile> mappings, FileAction action) {
+        change(file, file, () -> entryWith(file, mappings).action = action);
     }
 
-    public synchronized void leased(Path file, List<MappedFile> mappings) {
+    public void leased(Path file, List<MappedFile> mappings) {
         if (!mappings.isEmpty()) {
-            entries.computeIfAbsent(file, key -> new Entry()).mappings.addAll(mappings);
+            change(file, file, () -> entryWith(file, mappings));
         }
     }
 
     /** Cancels a renamed file's action and moves its leases to the new name. */
-    public synchronized void renamed(Path file, Path renamed) {
-        final Entry entry = entries.remove(file);
-        if (entry != null) {
-            entries.computeIfAbsent(renamed, key -> new Entry()).mappings.addAll(entry.mappings);
+    public void renamed(Path file, Path renamed) {
+        change(file, renamed, () -> {
+            final Entry entry = entries.remove(file);
+            if (entry != null) {
+                entryWith(renamed, entry.mappings);
+            }
+        });
+    }
+
+    private Entry entryWith(Path file, List<MappedFile> mappings) {
+        final Entry entry = entries.computeIfAbsent(file, key -> new Entry());
+        entry.mappings.addAll(mappings);
+        return entry;
+    }
+
+    /** Changes the entries of two files while no action runs on them. */
+    private void change(Path file, Path other, Runnable change) {
+        synchronized (this) {
+            if (!isPending(file) && !isPending(other)) {
+                change.run();
+                return;
+            }
+        }
+        betweenActions(change);
+    }
+
+    private void betweenActions(Runnable change) {
+        synchronized (actionLock) {
+            synchronized (this) {
+                change.run();
+            }
         }
     }
 
     /** Cancels all actions under a directory and returns the mappings still leased. */
-    public synchronized List<MappedFile> takeBelow(Path directory) {
+    public List<MappedFile> takeBelow(Path directory) {
         final List<MappedFile> leased = new ArrayList<>();
-        entries.entrySet().removeIf(entry -> {
+        betweenActions(() -> entries.entrySet().removeIf(entry -> {
             final boolean isBelow = entry.getKey().startsWith(directory);
             if (isBelow && !entry.getValue().isFree()) {
                 leased.addAll(entry.getValue().mappings);
             }
             return isBelow;
-        });
+        }));
         return leased;
     }
 
@@ -84,26 +112,34 @@ public final class DeferredFileCleanup {
         return entries.isEmpty();
     }
 
-    public synchronized int run(Path directory) throws IOException {
-        if (entries.isEmpty()) {
+    private synchronized Map<Path, Entry> copyOfEntries() {
+        return new LinkedHashMap<>(entries);
+    }
+
+    private synchronized void remove(Path file) {
+        entries.remove(file);
+    }
+
+    public int run(Path directory) throws IOException {
+        if (isEmpty()) {
             return 0;
         }
         int count = 0;
-
-        for (final Iterator<Map.Entry<Path, Entry>> all = entries.entrySet().iterator(); all.hasNext(); ) {
-            final Map.Entry<Path, Entry> next = all.next();
-            if (next.getKey().startsWith(directory) && next.getValue().isFree()) {
-                try {
-                    next.getValue().action.run(false);
-                    all.remove();
-                    count++;
-                } catch (final FileInUseException e) {
-                    // Kept for a later call, as after a lack of descriptors or memory.
-                } catch (final NoDescriptorException e) {
-                    throw e;
-                } catch (final IOException e) {
-                    all.remove();
-                    throw e;
+        synchronized (actionLock) {
+            for (final Map.Entry<Path, Entry> next : copyOfEntries().entrySet()) {
+                if (next.getKey().startsWith(directory) && next.getValue().isFree()) {
+                    try {
+                        next.getValue().action.run(false);
+                        remove(next.getKey());
+                        count++;
+                    } catch (final FileInUseException e) {
+                        // Kept for a later call, as after a lack of descriptors or memory.
+                    } catch (final NoDescriptorException e) {
+                        throw e;
+                    } catch (final IOException e) {
+                        remove(next.getKey());
+                        throw e;
+                    }
                 }
             }
         }
@@ -111,14 +147,15 @@ public final class DeferredFileCleanup {
     }
 
     /** Runs all remaining actions at shutdown, even for leased files. */
-    public synchronized void finish() throws IOException {
-        for (final Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
-            final Entry next = all.next();
-            all.remove();
-            try {
-                next.action.run(!next.isFree());
-            } catch (final FileInUseException e) {
-                // The file's suffix or marker makes the next start finish the action.
+    public void finish() throws IOException {
+        synchronized (actionLock) {
+            for (final Map.Entry<Path, Entry> next : copyOfEntries().entrySet()) {
+                remove(next.getKey());
+                try {
+                    next.getValue().action.run(!next.getValue().isFree());
+                } catch (final FileInUseException e) {
+                    // The file's suffix or marker makes the next start finish the action.
+                }
             }
         }
     }

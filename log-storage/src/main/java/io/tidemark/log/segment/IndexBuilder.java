@@ -3,7 +3,7 @@ package io.tidemark.log.segment;
 /** Decides which batches of a segment get an entry in its two indexes. Not thread-safe. */
 public final class IndexBuilder {
     /** The interval while index memory is scarce. A lookup then reads more batch headers. */
-    private static final int SPARSE_INTERVAL_BYTES = 128 * 1024;
+    static final int SPARSE_INTERVAL_BYTES = 128 * 1024;
     /** Entries are reported in groups, because the counter is shared among threads. */
     private static final int REPORTED_ENTRIES = 32;
 

@@ -46,6 +46,19 @@ final class IndexEntries {
         table[page][at & PAGE_MASK] = value;
     }
 
+    /** Copies the first longs of another array into this empty one. */
+    void fillFrom(IndexEntries source, int longs) {
+        int at = 0;
+        while (at < longs) {
+            // Makes room for this long, and usually for a page of them.
+            add(at, 0);
+            final long[] page = pages[at >>> PAGE_SHIFT];
+            final int count = Math.min(longs - at, page.length - (at & PAGE_MASK));
+            System.arraycopy(source.pages[at >>> PAGE_SHIFT], at & PAGE_MASK, page, at & PAGE_MASK, count);
+            at += count;
+        }
+    }
+
     private long[][] grow(long[][] before, int page) {
         long[][] table = before;
         if (page == 0) {

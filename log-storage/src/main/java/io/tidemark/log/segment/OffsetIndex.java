@@ -89,6 +89,11 @@ public final class OffsetIndex {
         return entry(lastUpTo(position, 0, 0, entryCount() - 1));
     }
 
+    /** Returns the position of the last indexed batch that starts at or below a position, or else 0. */
+    int startAtOrBelow(long position) {
+        return Math.max(0, position(floorByPosition(position)));
+    }
+
     /** Returns the first entry above a position, or {@link #NO_ENTRY}. */
     long higherByPosition(int position) {
         final int last = entryCount() - 1;
@@ -122,10 +127,8 @@ public final class OffsetIndex {
 
     OffsetIndex copyUpTo(int sizeBytes, IndexMemory memory) {
         final OffsetIndex copy = new OffsetIndex(entriesMax * ENTRY_BYTES, memory);
-        final int n = entryCount();
-        for (int i = 0; i < n && position(entries.get(i)) < sizeBytes; i++) {
-            copy.append(relativeOffset(entries.get(i)), position(entries.get(i)));
-        }
+        copy.count = lastUpTo(sizeBytes - 1L, 0, 0, entryCount() - 1) + 1;
+        copy.entries.fillFrom(entries, copy.count);
         return copy;
     }
 

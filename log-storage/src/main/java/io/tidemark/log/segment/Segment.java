@@ -109,7 +109,8 @@ public final class Segment {
         try {
             final OffsetIndex copy =
                     index().copyUpTo(position, directory.cache().memory());
-            final Segment shorter = new Segment(directory, baseOffset, position, copy, null, false);
+            final Segment shorter =
+                    new Segment(directory, baseOffset, position, copy, indexes.timesUpTo(position), false);
             shorter.age.storedBy(position, age.lastMs(position));
             file.handOver(shorter.file, position);
             return shorter;
@@ -141,6 +142,14 @@ public final class Segment {
 
     public void allowGaps() {
         areGapsLegal = true;
+    }
+
+    SegmentIndexes indexes() {
+        return indexes;
+    }
+
+    int flushedSize() {
+        return flushedSize;
     }
 
     MappingCache cache() {

@@ -13,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +30,7 @@ public record SegmentDirectory(
 
     /** The entries of an index as they are in its file. */
     @FunctionalInterface
-    private interface EntrySource {
+    interface EntrySource {
         int encode(int from, ByteBuffer into);
     }
 
@@ -69,7 +68,12 @@ public record SegmentDirectory(
         final ByteBuffer content = summary == null
                 ? null
                 : readDerived(segment.baseOffset(), LogFile.TIME_INDEX, indexSizeMax(segment.size()));
-        return summary == null || content == null || SegmentSummary.crcOf(content) != summary.timeIndexCrc()
+        return summary == null || content == null ? null : decodeTimes(content, summary);
+    }
+
+    @Nullable
+    TimeIndex decodeTimes(ByteBuffer content, SegmentSummary summary) {
+        return SegmentSummary.crcOf(content) != summary.timeIndexCrc()
                 ? null
                 : TimeIndex.decode(content, summary.maxTimestamp(), indexBytesMax, cache.memory());
     }
@@ -81,18 +85,32 @@ public record SegmentDirectory(
      */
     @Nullable
     SegmentSummary readSummary(Segment segment) {
-        final ByteBuffer content = readDerived(segment.baseOffset(), LogFile.SUMMARY, SegmentSummary.BYTES);
+        final SegmentSummary summary = readPrefixSummary(segment.baseOffset(), segment.size());
+        return summary != null && summary.sizeBytes() == segment.size() ? summary : null;
+    }
+
+    /** Like {@link #readSummary}, but the summary may end before the segment does. */
+    @Nullable
+    SegmentSummary readPrefixSummary(long baseOffset, int sizeBytes) {
+        final ByteBuffer content = readDerived(baseOffset, LogFile.SUMMARY, SegmentSummary.BYTES);
         final SegmentSummary summary = content == null ? null : SegmentSummary.decode(content);
         if (summary == null) {
             return null;
         }
-        final MutableDirectBuffer header = Buffers.wrap(new byte[BatchDescriptor.HEADER_LENGTH]);
-        try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
-            file.read(ByteBuffer.wrap(header.byteArray()), summary.lastPosition());
+        try {
+            final DirectBuffer header = readHeader(baseOffset, summary.lastPosition());
+            return summary.endsWith(header) && summary.sizeBytes() <= sizeBytes ? summary : null;
         } catch (final IOException e) {
             return null;
         }
-        return summary.isOf(segment.size(), header, 0) ? summary : null;
+    }
+
+    DirectBuffer readHeader(long baseOffset, int position) throws IOException {
+        final byte[] header = new byte[BatchDescriptor.HEADER_LENGTH];
+        try (FileHandle file = fileSystem.open(path(baseOffset, LogFile.SEGMENT), OpenMode.READ)) {
+            file.read(ByteBuffer.wrap(header), position);
+        }
+        return Buffers.wrap(header);
     }
 
     /** Returns the end offset of a closed segment of this size, or -1 if it has no summary that matches it. */
@@ -115,7 +133,7 @@ public record SegmentDirectory(
     }
 
     /** No index has more entries than the segment has room for headers, so a huge file is not even read. */
-    private static int indexSizeMax(int sizeBytes) {
+    static int indexSizeMax(int sizeBytes) {
         return Math.max(TimeIndex.ENTRY_BYTES, sizeBytes / 4);
     }
 
@@ -154,8 +172,11 @@ public record SegmentDirectory(
     private void writeIndexes(Segment segment, OffsetIndex index, TimeIndex times, byte[] chunk) throws IOException {
         final int size = segment.size();
         final long baseOffset = segment.baseOffset();
-        writeEntries(baseOffset, LogFile.INDEX, (from, into) -> index.encode(from, size, into), chunk);
-        final int crc = writeEntries(baseOffset, LogFile.TIME_INDEX, times::encode, chunk);
+        writeEntries(baseOffset, LogFile.INDEX, (from, into) -> index.encode(from, size, into), 0, new CRC32C(), chunk);
+        final CRC32C timesCrc = new CRC32C();
+        final EntrySource byTime = (from, into) -> times.encode(from, times.entryCount(), into);
+        writeEntries(baseOffset, LogFile.TIME_INDEX, byTime, 0, timesCrc, chunk);
+        final int crc = (int) timesCrc.getValue();
         final SegmentSummary summary = size == 0
                 ? new SegmentSummary(0, 0, 0, -1, times.maxTimestamp(), crc)
                 : summaryOf(segment, index, times.maxTimestamp(), crc, chunk);
@@ -164,13 +185,13 @@ public record SegmentDirectory(
         }
     }
 
-    /** Writes the file of an index piece by piece, because a whole one takes megabytes; returns its checksum. */
-    private int writeEntries(long baseOffset, LogFile kind, EntrySource source, byte[] chunk) throws IOException {
-        final CRC32C crc = new CRC32C();
+    /** Writes an index from an entry on, in pieces because it can take megabytes. Returns the entries in the file. */
+    int writeEntries(long baseOffset, LogFile kind, EntrySource source, int first, CRC32C crc, byte[] chunk)
+            throws IOException {
         final ByteBuffer entries = ByteBuffer.wrap(chunk);
         try (FileHandle file = fileSystem.open(path(baseOffset, kind), OpenMode.CREATE)) {
-            long at = 0;
-            int next = source.encode(0, entries);
+            long at = (long) first * (kind == LogFile.INDEX ? OffsetIndex.ENTRY_BYTES : TimeIndex.ENTRY_BYTES);
+            int next = source.encode(first, entries);
             while (entries.flip().hasRemaining()) {
                 final int bytes = entries.remaining();
                 crc.update(chunk, 0, bytes);
@@ -180,16 +201,15 @@ public record SegmentDirectory(
             }
             // Last, because freeing blocks and allocating them again takes milliseconds.
             file.truncate(at);
+            return next;
         }
-        return (int) crc.getValue();
     }
 
     /** Builds the summary by scanning from the last index entry. */
     private @Nullable SegmentSummary summaryOf(
             Segment segment, OffsetIndex index, long maxTimestamp, int crc, byte[] chunk) throws IOException {
         final int size = segment.size();
-        final long last = index.floorByPosition(size - 1L);
-        final int from = last == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(last);
+        final int from = index.startAtOrBelow(size - 1L);
         try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
             final BatchScanner scanner = new BatchScanner(file, from, size, false, ByteBuffer.wrap(chunk));
             while (scanner.next()) {

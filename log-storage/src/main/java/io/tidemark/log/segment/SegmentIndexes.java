@@ -1,5 +1,7 @@
 package io.tidemark.log.segment;
 
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
 import java.io.IOException;
 import java.util.List;
@@ -21,6 +23,8 @@ final class SegmentIndexes {
     private boolean isCorrupt;
 
     private volatile boolean hasAllTimes = true;
+    /** The segment's size after the last scan. */
+    private volatile int rebuiltBytes;
 
     /**
      * Creates an instance.
@@ -100,7 +104,43 @@ final class SegmentIndexes {
     private IndexBuilder scan() {
         final IndexBuilder rebuilt = directory.buildIndexes(segment);
         isCorrupt = !rebuilt.isComplete();
+        rebuiltBytes = segment.size();
         return rebuilt;
+    }
+
+    /** Whether the same batches got entries in both indexes. A scan can replace one index and keep the other. */
+    boolean areAlignedAt(int position) {
+        return hasAllTimes && position >= rebuiltBytes;
+    }
+
+    /**
+     * Returns the time index of the batches below a position, or null if it must be rebuilt. A timestamp gets its entry
+     * at most one interval later, so only the last batches are read. Requires a lease.
+     */
+    @Nullable
+    TimeIndex timesUpTo(int position) {
+        final OffsetIndex index = offsets();
+        final long entry =
+                index.floorByPosition(index.startAtOrBelow(position - 1L) - IndexBuilder.SPARSE_INTERVAL_BYTES);
+        final TimeIndex whole = times != null || entry == OffsetIndex.NO_ENTRY ? times : directory.readTimes(segment);
+        if (entry == OffsetIndex.NO_ENTRY || whole == null || whole.isFull() || !hasAllTimes) {
+            return null;
+        }
+        final TimeIndex copy = whole.copyUpTo(OffsetIndex.relativeOffset(entry));
+        try (FileHandle file = directory.fileSystem().open(segment.path(), OpenMode.READ)) {
+            final BatchScanner scanner = new BatchScanner(file, OffsetIndex.position(entry), position, true);
+            while (scanner.next()) {
+                copy.add(scanner.maxTimestamp(), scanner.lastOffset() - segment.baseOffset());
+                // As in a rebuilt index, so that the copy can be shortened again.
+                if (index.startAtOrBelow(scanner.position()) == scanner.position()) {
+                    copy.addEntry();
+                }
+            }
+            copy.finish();
+            return scanner.position() == position ? copy : null;
+        } catch (final IOException e) {
+            return null;
+        }
     }
 
     /** Whether the times that were loaded so far cover every batch. */

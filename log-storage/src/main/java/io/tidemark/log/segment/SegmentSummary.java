@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The last field is the CRC32C of the bytes before it. An empty segment has no last batch: the three fields are 0, 0
  * and -1.
  *
- * @param sizeBytes size of the segment
+ * @param sizeBytes size of the segment, or of the flushed prefix of an active one
  * @param lastPosition where the last batch begins
  * @param lastCrc checksum that the last batch carries
  * @param lastOffset last offset of the last batch, -1 when there is none
@@ -40,25 +40,26 @@ record SegmentSummary(
 
     private static final int VERSION = 1;
 
+    /** Summarizes the batches up to the one with this header. */
+    static SegmentSummary endingWith(DirectBuffer header, int position, long maxTimestamp, int timeIndexCrc) {
+        final int end = (int) (position + BatchDescriptor.sizeInBytes(header, 0));
+        final int crc = header.getInt(BatchDescriptor.CRC, java.nio.ByteOrder.BIG_ENDIAN);
+        return new SegmentSummary(
+                end, position, crc, BatchDescriptor.lastOffset(header, 0), maxTimestamp, timeIndexCrc);
+    }
+
     static int crcOf(ByteBuffer bytes) {
         final CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate());
         return (int) crc.getValue();
     }
 
-    /**
-     * Returns whether a segment matches this summary.
-     *
-     * @return false when the summary is about something else
-     */
-    boolean isOf(int size, DirectBuffer buffer, int index) {
-        if (size != sizeBytes) {
-            return false;
-        }
-        return size == 0
-                || (BatchDescriptor.sizeInBytes(buffer, index) == size - lastPosition
-                        && BatchDescriptor.lastOffset(buffer, index) == lastOffset
-                        && buffer.getInt(index + BatchDescriptor.CRC, java.nio.ByteOrder.BIG_ENDIAN) == lastCrc);
+    /** Returns whether the header at {@code lastPosition} is that of the last batch that was summarized. */
+    boolean endsWith(DirectBuffer header) {
+        return sizeBytes == 0
+                || (BatchDescriptor.sizeInBytes(header, 0) == sizeBytes - lastPosition
+                        && BatchDescriptor.lastOffset(header, 0) == lastOffset
+                        && header.getInt(BatchDescriptor.CRC, java.nio.ByteOrder.BIG_ENDIAN) == lastCrc);
     }
 
     ByteBuffer encode() {

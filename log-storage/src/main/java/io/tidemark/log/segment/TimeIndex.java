@@ -58,9 +58,8 @@ public final class TimeIndex {
     /** Adds the last entry, for which there always is room, if the largest timestamp has none. */
     public void finish() {
         final int at = count;
-        final long before = at == 0 ? BatchDescriptor.NO_TIMESTAMP : entries.get((at - 1) * SLOTS);
         // An offset too far from the base (ST-02) has no place in an entry.
-        if (maxTimestamp <= before || offsetOfMax > Integer.MAX_VALUE) {
+        if (maxTimestamp <= maxOfFirst(at) || offsetOfMax > Integer.MAX_VALUE) {
             return;
         }
         entries.add(at * SLOTS, maxTimestamp);
@@ -101,6 +100,28 @@ public final class TimeIndex {
 
     /** Finds the last entry whose value in a slot is below a limit. */
     private long lastOffsetWhere(int slot, long limit) {
+        final int below = countBelow(slot, limit);
+        return below == 0 ? NO_ENTRY : entries.get((below - 1) * SLOTS + 1);
+    }
+
+    int countUpTo(long relativeOffset) {
+        return countBelow(1, relativeOffset + 1);
+    }
+
+    /** Returns the largest timestamp of so many entries, or -1. */
+    long maxOfFirst(int entryCount) {
+        return entryCount == 0 ? BatchDescriptor.NO_TIMESTAMP : entries.get((entryCount - 1) * SLOTS);
+    }
+
+    TimeIndex copyUpTo(long relativeOffset) {
+        final TimeIndex copy = new TimeIndex(entriesMax * ENTRY_BYTES, entries.memory());
+        copy.count = countUpTo(relativeOffset);
+        copy.maxTimestamp = maxOfFirst(copy.count);
+        copy.entries.fillFrom(entries, copy.count * SLOTS);
+        return copy;
+    }
+
+    private int countBelow(int slot, long limit) {
         int low = 0;
         int high = entryCount() - 1;
         while (low <= high) {
@@ -111,13 +132,12 @@ public final class TimeIndex {
                 high = middle - 1;
             }
         }
-        return high < 0 ? NO_ENTRY : entries.get(high * SLOTS + 1);
+        return low;
     }
 
-    public int encode(int from, ByteBuffer into) {
-        final int n = entryCount();
+    public int encode(int from, int to, ByteBuffer into) {
         int at = from;
-        while (at < n && into.remaining() >= ENTRY_BYTES) {
+        while (at < to && into.remaining() >= ENTRY_BYTES) {
             into.putLong(entries.get(at * SLOTS)).putInt((int) entries.get(at * SLOTS + 1));
             at++;
         }

@@ -1,6 +1,7 @@
 package io.tidemark.log.state;
 
 import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.segment.IndexCheckpoint;
 import io.tidemark.log.segment.SegmentDirectory;
 
 /**
@@ -11,12 +12,14 @@ public final class FlushPoint {
     private final LogSignal signal;
     private final LowerBounds bounds;
     private final DirectorySync directorySync;
+    private final IndexCheckpoint indexes;
     private final FlushWaiters waiters = new FlushWaiters(this::flushedOffset);
     private volatile long flushedOffset;
 
     FlushPoint(SegmentDirectory files, LogStatus status, LowerBounds bounds, long flushedOffset) {
         signal = status.signal();
         this.bounds = bounds;
+        indexes = new IndexCheckpoint(files);
         directorySync = new DirectorySync(files.fileSystem(), files.directory());
         this.flushedOffset = flushedOffset;
     }
@@ -27,6 +30,10 @@ public final class FlushPoint {
 
     public FlushWaiters waiters() {
         return waiters;
+    }
+
+    public IndexCheckpoint indexes() {
+        return indexes;
     }
 
     public LowerBounds bounds() {

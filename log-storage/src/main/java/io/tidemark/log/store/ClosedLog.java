@@ -153,6 +153,7 @@ final class ClosedLog {
                 isImported,
                 FailureMarker.exists(logDir),
                 isOnlyCopy,
+                origin.store().isTouched() || store.mayBeCopy(),
                 origin.isLive() ? bounds.segmentsHash() : null);
     }
 

@@ -316,6 +316,8 @@ public final class LogLoader {
                 finishImport(log, logDir.directory(), topicId);
             }
             found.closed().opened(log, found.evidence(), found.isNew());
+            // Spares the next recovery a scan, even if the log is not flushed again. No other thread has the log yet.
+            owners.flushPoint().indexes().advance(log.view().active());
             isOpen = true;
             return log;
         } finally {

@@ -205,6 +205,7 @@ public final class BackgroundFlush {
             if (isRolled && segments.view().contains(segment) && !segment.isSealed()) {
                 segment.seal();
             }
+            flushPoint.indexes().advance(segments.view().active());
             return isRolled;
         }
     }

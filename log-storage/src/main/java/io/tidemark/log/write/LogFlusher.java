@@ -165,6 +165,7 @@ public final class LogFlusher {
         // Directory changes are recorded before the view is published, so check them after reading the view.
         flushPoint.directorySync().sync();
         flushPoint.raise(end, active.isWriting());
+        flushPoint.indexes().advance(view.active());
         if (active.writer() == null) {
             // There is no writer and everything is flushed.
             view.active().closeIfIdle();
@@ -199,7 +200,7 @@ public final class LogFlusher {
     }
 
     /**
-     * Recovery reads every batch of the active segment anyway. So a replica stores the epochs that begin there only
+     * Recovery finds the epochs of the active segment in its batches. So a replica stores those that begin there only
      * after the roll or at the close, and a change of leader costs no fsync. Other logs wait for their first flush.
      */
     private boolean areEpochsRecoverable() {

@@ -9,7 +9,9 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.LogReader;
+import io.tidemark.log.segment.IndexCheckpoint;
 import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SliceLease;
 import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
@@ -18,26 +20,41 @@ import io.tidemark.log.state.LogStatus;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code .snapshot} files of a log: one for the beginning of each segment, and one for the end that the log had
- * when it was closed. They are not flushed. Under the flush lock.
+ * The {@code .snapshot} files of a log: one for the beginning of each segment, and the last one in each of the newest
+ * {@value #INNER_MAX} ranges of 16 MiB. A truncation therefore finds one shortly before the new end. They are not
+ * flushed. The monitor guards the files, so that maintenance writes them without waiting for an fsync. It is taken
+ * after the flush lock.
  */
 public final class SnapshotFiles {
     /** Largest file that is read: all batches of the producers that a table holds need less than 4 MiB. */
     private static final int BYTES_MAX = 16 << 20;
 
+    private static final int RANGE_BYTES = 16 << 20;
+    /** The snapshots that are kept inside segments. */
+    private static final int INNER_MAX = 64;
+    /** The batches between two snapshots are at least so many times larger than the first. */
+    private static final int COST_FACTOR = 32;
+
+    private static final int PENDING_BYTES_MAX = 1 << 20;
+
     private final LogContext context;
     private final LogStatus status;
     private final LogSegments segments;
     private final LogReader reader;
-    /** A snapshot of the producers that is to be written; null when there is none. */
-    private final AtomicReference<@Nullable ProducerSnapshot> pendingSnapshot = new AtomicReference<>();
+    /** The snapshots that are to be written, by offset. Only the owner thread adds any. */
+    private final NavigableMap<Long, ProducerSnapshot> pending = new ConcurrentSkipListMap<>();
+    /** The size of the active segment at which the next snapshot is due. For the owner thread. */
+    private long dueBytes = IndexCheckpoint.stepBytes(0);
+
+    private long writtenOffset = BatchDescriptor.NO_OFFSET;
     /** Offset of the newest snapshot read, scheduled or written, or {@code NO_OFFSET}. */
     private volatile long snapshotOffset = BatchDescriptor.NO_OFFSET;
     /** Whether there may be files of snapshots. */
@@ -61,37 +78,65 @@ public final class SnapshotFiles {
         snapshotOffset = offset;
     }
 
-    /** Replaces the snapshot that is to be written. Needs no lock. */
+    /** Whether the active segment has grown enough for another snapshot. */
+    public boolean isDue() {
+        final Segment active = segments.view().active();
+        return active.size() >= (active.baseOffset() > snapshotOffset ? IndexCheckpoint.stepBytes(0) : dueBytes);
+    }
+
+    /** Queues a snapshot for maintenance. Never blocks. */
     public void schedule(ProducerSnapshot snapshot) {
-        pendingSnapshot.set(snapshot);
+        final long bytes = snapshot.encode().remaining();
+        final int size = segments.view().active().size();
+        dueBytes = size + Math.max(IndexCheckpoint.stepBytes(size), COST_FACTOR * bytes);
+        final boolean isFull = pending.size() >= INNER_MAX || pending.size() * bytes > PENDING_BYTES_MAX;
+        final Long previous = pending.lowerKey(snapshot.offset());
+        if (previous != null && (isReplacedBy(previous, snapshot.offset()) || (isFull && pending.size() > 1))) {
+            pending.remove(previous);
+        }
+        pending.put(snapshot.offset(), snapshot);
         status.changed().set();
         snapshotOffset = snapshot.offset();
     }
 
-    /** Writes the pending snapshot, if any. Takes the flush lock itself. */
-    public int writePending() throws IOException {
-        if (pendingSnapshot.get() == null) {
+    private boolean isReplacedBy(long offset, long newer) {
+        return isInner(offset) && rangeOf(offset) == rangeOf(newer);
+    }
+
+    private boolean isInner(long offset) {
+        return segmentOf(offset).baseOffset() != offset;
+    }
+
+    private int rangeOf(long offset) {
+        return segmentOf(offset).bytesBelow(offset) / RANGE_BYTES;
+    }
+
+    private Segment segmentOf(long offset) {
+        final LogView view = segments.view();
+        return view.segment(view.floor(offset));
+    }
+
+    /** Writes the pending snapshots, and returns their number. */
+    public synchronized int writePending() throws IOException {
+        if (pending.isEmpty()) {
             return 0;
         }
-        synchronized (status.flushLock()) {
-            // Taken under the lock, because a truncation discards the pending snapshot.
-            final ProducerSnapshot snapshot = pendingSnapshot.getAndSet(null);
-            if (snapshot == null) {
-                return 0;
-            }
+        final List<ProducerSnapshot> snapshots = List.copyOf(pending.values());
+        for (final ProducerSnapshot snapshot : snapshots) {
+            pending.remove(snapshot.offset());
             write(snapshot);
-            return 1;
         }
+        return snapshots.size();
     }
 
     /**
-     * Looks for snapshots.
+     * Looks for snapshots, including pending ones.
      *
      * @param aboveOffset minimum offset, exclusive
      * @param upToOffset largest offset, inclusive
      * @return offsets, the largest first; empty when the directory cannot be read
      */
-    public List<Long> between(long aboveOffset, long upToOffset) {
+    public synchronized List<Long> between(long aboveOffset, long upToOffset) {
         try {
             return list(aboveOffset, upToOffset);
         } catch (final IOException e) {
@@ -101,20 +146,17 @@ public final class SnapshotFiles {
     }
 
     private List<Long> list(long aboveOffset, long upToOffset) throws IOException {
-        final List<Long> offsets = new ArrayList<>();
+        final NavigableSet<Long> offsets = new TreeSet<>(pending.keySet());
         boolean isAny = false;
 
         for (final Path path : context.files().fileSystem().list(context.files().directory())) {
             final long offset = LogFile.SNAPSHOT.offsetOf(path.getFileName().toString());
             isAny |= offset >= 0;
-            if (offset > aboveOffset && offset <= upToOffset) {
-                offsets.add(offset);
-            }
+            offsets.add(offset);
         }
-
         mayHaveSnapshots = isAny;
-        offsets.sort(Comparator.reverseOrder());
-        return offsets;
+        offsets.removeIf(offset -> offset <= aboveOffset || offset > upToOffset);
+        return List.copyOf(offsets.descendingSet());
     }
 
     /**
@@ -123,17 +165,21 @@ public final class SnapshotFiles {
      * @return null when it is missing, cannot be read or is corrupt
      */
     public @Nullable ProducerSnapshot read(long offset) {
-        final ByteBuffer content = context.files().readDerived(offset, LogFile.SNAPSHOT, BYTES_MAX);
+        final ProducerSnapshot unwritten = pending.get(offset);
+        final ByteBuffer content = unwritten != null
+                ? unwritten.encode()
+                : context.files().readDerived(offset, LogFile.SNAPSHOT, BYTES_MAX);
         return content == null ? null : ProducerSnapshot.decode(offset, content);
     }
 
     private void write(ProducerSnapshot snapshot) throws IOException {
-        final LogView view = segments.view();
-        for (final long offset : between(-1, Long.MAX_VALUE)) {
-            if (offset != snapshot.offset() && view.segment(view.floor(offset)).baseOffset() != offset) {
-                delete(offset);
-            }
+        if (writtenOffset >= 0 && isInner(snapshot.offset()) && isReplacedBy(writtenOffset, snapshot.offset())) {
+            // The usual case, which needs no listing of the directory.
+            delete(writtenOffset);
+        } else {
+            deleteSurplusBelow(snapshot.offset());
         }
+        writtenOffset = snapshot.offset();
         mayHaveSnapshots = true;
         try {
             context.files().writeDerived(snapshot.offset(), LogFile.SNAPSHOT, snapshot.encode());
@@ -142,8 +188,20 @@ public final class SnapshotFiles {
         }
     }
 
-    void truncateTo(long endOffset) throws IOException {
-        pendingSnapshot.set(null);
+    private void deleteSurplusBelow(long newest) throws IOException {
+        final List<Long> older = between(-1, newest - 1);
+        int inner = 1;
+        for (final long offset : older) {
+            if ((offset == older.get(0) && isReplacedBy(offset, newest)) || (isInner(offset) && ++inner > INNER_MAX)) {
+                delete(offset);
+            }
+        }
+    }
+
+    synchronized void truncateTo(long endOffset) throws IOException {
+        pending.tailMap(endOffset, false).clear();
+        writtenOffset = BatchDescriptor.NO_OFFSET;
+        dueBytes = IndexCheckpoint.stepBytes(0);
         snapshotOffset = BatchDescriptor.NO_OFFSET;
         for (final long offset : list(endOffset, Long.MAX_VALUE)) {
             delete(offset);
@@ -160,7 +218,7 @@ public final class SnapshotFiles {
     }
 
     /** Deletes snapshots that can no longer be verified because the preceding batch was deleted. */
-    public void startAt(long startOffset) throws IOException {
+    public synchronized void startAt(long startOffset) throws IOException {
         if (!mayHaveSnapshots) {
             // Avoid listing the directory; most logs have no idempotent producers.
             return;
@@ -175,7 +233,7 @@ public final class SnapshotFiles {
      * valid.
      */
     @Nullable
-    public ProducerSnapshot takeForRewrite(long baseOffset, long endOffset) throws IOException {
+    public synchronized ProducerSnapshot takeForRewrite(long baseOffset, long endOffset) throws IOException {
         if (!mayHaveSnapshots) {
             return null;
         }
@@ -187,7 +245,7 @@ public final class SnapshotFiles {
         return isValid ? snapshot : null;
     }
 
-    public void writeWithNewProof(ProducerSnapshot snapshot) throws IOException {
+    public synchronized void writeWithNewProof(ProducerSnapshot snapshot) throws IOException {
         final ByteBuffer content = withCurrentProof(snapshot);
         if (content != null) {
             context.files().writeDerived(snapshot.offset(), LogFile.SNAPSHOT, content);
@@ -211,6 +269,7 @@ public final class SnapshotFiles {
 
     private void delete(long offset) throws IOException {
         final FileSystem fileSystem = context.files().fileSystem();
+        pending.remove(offset);
         fileSystem.delete(context.files().path(offset, LogFile.SNAPSHOT));
     }
 }
