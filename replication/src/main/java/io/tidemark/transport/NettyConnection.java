@@ -576,6 +576,7 @@ final class NettyConnection implements RawConnection, FrameSink {
             ForeignProtocols.rejectHttp(bytes, framing, isOutbound, sendBuffer);
         }
         hasRead = true;
+        transport.onRead(bytes.readableBytes());
         final ReplyBuffer replies = replyHolder.buffer();
         if (replies != null) {
             if (tls == null) {
@@ -594,9 +595,20 @@ final class NettyConnection implements RawConnection, FrameSink {
             decrypted.wrap(0, 0);
         }
         updateMemory();
-        if (isOutbound && assembler.partialFrameBytes() >= ReplyBuffer.FRAME_BYTES_MIN) {
+        if (isOutbound
+                && assembler.partialFrameBytes() >= ReplyBuffer.FRAME_BYTES_MIN
+                && transport.mayAddReplyBuffer()) {
             replyHolder.acquire();
             selectReadBuffer();
+        }
+    }
+
+    /** Frees what a client's connection has allocated for large replies, unless one is arriving. */
+    void shrink() {
+        if (!hasPartialFrame()) {
+            receive.readIntoOwn(null);
+            replyHolder.release();
+            assembler.trim();
         }
     }
 

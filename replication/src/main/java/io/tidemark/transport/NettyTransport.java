@@ -8,6 +8,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.DefaultChannelPromise;
+import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.WriteBufferWaterMark;
@@ -54,6 +55,17 @@ public final class NettyTransport implements Transport {
     private static final int ADDRESS_ORDERS_MAX = 1024;
     private static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** A client's buffers shrink after an interval in which it has sent and received less than this. */
+    private static final int LIGHT_TRAFFIC_BYTES = 256 * 1024;
+
+    private static final long SHRINK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
+
+    /** A client keeps this much, because freeing direct memory can interrupt every thread of the JVM. */
+    private static final int KEPT_BYTES = 32 * 1024;
+
+    /** The events of one wait of a client. Netty's default takes 48 KiB. */
+    private static final int CLIENT_EVENTS_MAX = 128;
+
     /** Running a task is enough to wake the loop. */
     @SuppressWarnings("UnnecessaryLambda") // A method reference would allocate at its first use.
     private static final Runnable AWAKE = () -> {};
@@ -69,7 +81,7 @@ public final class NettyTransport implements Transport {
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, true);
     private final ChunkPool chunks;
     private final ReplyBuffers replyBuffers;
-    private final ReceiveBuffer receiveBuffer = new ReceiveBuffer(allocator);
+    private final ReceiveBuffer receiveBuffer;
     private final RecordAllocator recordAllocator = new RecordAllocator();
     private final ManualIoEventLoop loop;
     private final HostResolver resolver;
@@ -87,6 +99,10 @@ public final class NettyTransport implements Transport {
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
     private long nextConnectionId = 1;
     private long checkAtNs;
+    private long shrinkAtNs;
+    private long readBytes;
+    private long checkedTrafficBytes;
+    private @Nullable HostMemory hostMemory;
     private boolean running;
     private boolean closed;
     private boolean isReleased;
@@ -111,15 +127,22 @@ public final class NettyTransport implements Transport {
         this.handshakeThreads = new HandshakeThreads(name);
         this.name = name;
         this.frameLengthMax = frameLengthMax;
-        final IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+        final boolean isClient = limits == null;
+        this.receiveBuffer = new ReceiveBuffer(
+                allocator, isClient ? ReceiveBuffer.CLIENT_CAPACITY : ReceiveBuffer.CAPACITY, this::mayEnlargeReads);
+        final IoHandlerFactory handlers = epoll
+                ? EpollIoHandler.newFactory(isClient ? CLIENT_EVENTS_MAX : 0, DefaultSelectStrategyFactory.INSTANCE)
+                : NioIoHandler.newFactory();
         this.loop = new ManualIoEventLoop(Thread.currentThread(), handlers);
         this.resolver = new HostResolver(name + "-resolver", lookup, this::execute);
         this.guards = limits == null ? null : new InboundGuards(limits, this);
         this.checkAtNs = loop.ticker().nanoTime() + CHECK_INTERVAL_NS;
+        this.shrinkAtNs = checkAtNs + SHRINK_INTERVAL_NS;
         this.replyBuffers =
                 new ReplyBuffers(allocator, directMemoryMax(), limits == null ? null : limits.replyMemory());
         this.chunks = new ChunkPool(
                 allocator,
+                isClient ? ChunkPool.CLIENT_CHUNK_BYTES : ChunkPool.CHUNK_BYTES,
                 limits == null ? Long.MAX_VALUE : limits.replyMemory().limitBytes() / 8);
     }
 
@@ -230,10 +253,43 @@ public final class NettyTransport implements Transport {
             List.copyOf(searches).forEach(NamedConnection::recover);
             if (guards != null) {
                 guards.check(CHECK_INTERVAL_NS);
+            } else if (checkAtNs - shrinkAtNs >= 0) {
+                receiveBuffer.forgetFailure();
+                shrinkAtNs = checkAtNs + SHRINK_INTERVAL_NS;
+                shrinkIfLightlyUsed();
             }
         } catch (OutOfMemoryError e) {
             // The next check catches up.
         }
+    }
+
+    /** Shrinks a client's buffers if it has had little traffic since the last call. */
+    void shrinkIfLightlyUsed() {
+        final long before = checkedTrafficBytes;
+        checkedTrafficBytes = readBytes + chunks.recycledBytes();
+        if (checkedTrafficBytes - before < LIGHT_TRAFFIC_BYTES) {
+            connections.forEach(NettyConnection::shrink);
+            if (directMemoryBytes() > KEPT_BYTES) {
+                chunks.shrink();
+                receiveBuffer.shrink();
+            }
+        }
+    }
+
+    void onRead(int bytes) {
+        readBytes += bytes;
+    }
+
+    /** A client first lets the shared buffer grow to its full size. */
+    boolean mayAddReplyBuffer() {
+        return guards != null || (received().capacity() == ReceiveBuffer.CAPACITY && mayEnlargeReads());
+    }
+
+    private boolean mayEnlargeReads() {
+        if (hostMemory == null) {
+            hostMemory = HostMemory.ofThisJvm();
+        }
+        return hostMemory.mayEnlargeReads();
     }
 
     private int runDeferred() {

@@ -131,7 +131,7 @@ final class ReplyBuffers {
             return buffer == null ? 0 : buffer.capacity();
         }
 
-        /** Call this once, after the last read. */
+        /** A broker calls this once, after the last read. A client may acquire a buffer again. */
         void release() {
             if (isFetcher && budget != null) {
                 fetchers--;
@@ -140,6 +140,7 @@ final class ReplyBuffers {
                 budget.releaseFetchBuffer(capacity() - freeBytes);
             }
             standardCount -= freeBytes > 0 ? 1 : 0;
+            freeBytes = 0;
             replace(0);
         }
     }

@@ -40,6 +40,10 @@ public final class BrokerConnection implements ConnectionHandler {
     private static final long PAUSE_MIN_NS = 20_000_000L;
     private static final long PAUSE_MAX_NS = 1_000_000_000L;
     private static final int CORRELATION_ID_INDEX = 8;
+
+    /** With more requests in flight, periodic checks cost less than finding the next deadline in each cycle. */
+    private static final int SCANNED_REQUESTS_MAX = 32;
+
     // Constants, because the first use of a literal allocates.
     static final String NO_MEMORY = "the client ran out of memory";
     private static final String RETRY = "a retry";
@@ -58,7 +62,6 @@ public final class BrokerConnection implements ConnectionHandler {
     private final long connectTimeoutNs;
     private final ClusterBinding cluster;
     private final BatchLimit batchLimit;
-    private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final Long2ObjectHashMap<Waiting> waiting = new Long2ObjectHashMap<>();
     private final FailureLog failures = new FailureLog();
@@ -279,6 +282,20 @@ public final class BrokerConnection implements ConnectionHandler {
         }
     }
 
+    /** Returns the time until a check can find a request overdue or timed out; 0 while it connects. */
+    long quietNs(long now) {
+        if (state == State.CONNECTING || waiting.size() > SCANNED_REQUESTS_MAX) {
+            return 0;
+        }
+        long quietNs = Deadlines.FOREVER_NS;
+        for (Waiting request : waiting.values()) {
+            quietNs = Math.min(
+                    quietNs,
+                    Math.min(Deadlines.left(now, request.overdueAtNs), Deadlines.left(now, request.deadlineNs)));
+        }
+        return quietNs;
+    }
+
     /** Whether a request that needs no waiting was overdue at the last check, and no reply has arrived since. */
     boolean isSilent() {
         return silent;
@@ -414,6 +431,7 @@ public final class BrokerConnection implements ConnectionHandler {
         if (opened != connection) {
             return;
         }
+        final MessageWriter writer = new MessageWriter();
         writer.hello()
                 .protocolVersion(FrameDescriptor.PROTOCOL_VERSION)
                 .role((short) Role.CLIENT.code())

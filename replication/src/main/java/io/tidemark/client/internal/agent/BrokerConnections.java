@@ -162,6 +162,15 @@ public final class BrokerConnections {
         connections.values().forEach(connection -> connection.checkDeadlines(nowNs));
     }
 
+    /** Returns how long no connection needs a check. */
+    long quietNs(long nowNs) {
+        long quietNs = Deadlines.FOREVER_NS;
+        for (BrokerConnection connection : connections.values()) {
+            quietNs = Math.min(quietNs, connection.quietNs(nowNs));
+        }
+        return quietNs;
+    }
+
     /** Redirects overdue requests where possible, and returns whether there were any. */
     boolean checkOverdue(MetadataSnapshot view, long nowNs) {
         boolean overdue = false;

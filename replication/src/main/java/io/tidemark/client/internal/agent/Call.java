@@ -117,6 +117,14 @@ public abstract class Call<T> implements ReplyHandler {
         return new TidemarkException(code, text, null);
     }
 
+    /** Returns how long the call only waits for a reply; 0 if it has a request to send. */
+    final long quietNs(long nowNs) {
+        if (pausing || asked.isEmpty() || result.isDone()) {
+            return 0;
+        }
+        return Deadlines.left(nowNs, deadlineNs);
+    }
+
     /** Advances the call and returns whether it is complete. */
     final boolean tick(MetadataSnapshot view, BrokerConnections connections, MessageWriter writer, long nowNs) {
         if (result.isDone()) {

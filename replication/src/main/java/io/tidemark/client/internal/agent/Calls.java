@@ -27,8 +27,13 @@ public final class Calls {
         return target != null && target.localEnd() != null && !tick(call, view, nowNs) && target.localEnd() != null;
     }
 
-    boolean isBusy() {
-        return !calls.isEmpty();
+    /** Returns how long all calls only wait for replies. */
+    long quietNs(long nowNs) {
+        long quietNs = Deadlines.FOREVER_NS;
+        for (int i = 0; i < calls.size(); i++) {
+            quietNs = Math.min(quietNs, calls.get(i).quietNs(nowNs));
+        }
+        return quietNs;
     }
 
     /** Returns the number of calls that have ended, whose results the tasks find in the next cycle. */

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class ClientAgent implements Agent, IdleStrategy {
     private static final Logger LOG = LoggerFactory.getLogger(ClientAgent.class);
     private static final String ROLE = "tidemark-client";
-    private static final long PARK_IDLE_NS = 100_000_000L;
+    private static final long PARK_IDLE_NS = 1_000_000_000L;
     private static final long PARK_BUSY_NS = 10_000_000L;
     private static final long DEADLINES_NS = 20_000_000L;
     private static final int COMMANDS_PER_CYCLE_MAX = 256;
@@ -62,8 +62,8 @@ public final class ClientAgent implements Agent, IdleStrategy {
 
     private static final long AWAIT_MS = 100;
 
-    /** The parked thread notices a caller's request up to {@link #PARK_IDLE_NS} late, so timeouts must be longer. */
-    public static final long LENDING_TIMEOUT_MIN_NS = 10 * PARK_IDLE_NS;
+    /** The parked thread notices a caller's request up to a tick late, so timeouts must be longer. */
+    public static final long LENDING_TIMEOUT_MIN_NS = 10 * ClientTask.TICK_NS;
 
     /** How long a close waits for a client thread that makes no progress: its timeout, within these bounds. */
     private static final long STALL_MIN_MS = 2_000;
@@ -117,6 +117,10 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private volatile @Nullable ClientClosedException ended;
     private volatile boolean stopping;
     private boolean interruptLogged;
+
+    /** The application's threads may send for an embedded client without waking it, so it never skips a tick. */
+    private boolean isEmbedded;
+
     private boolean hasJustParked;
     private boolean wasInterrupted;
     private @Nullable Runnable running;
@@ -168,6 +172,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
     public void onStart() {
         thread = Thread.currentThread();
         transport = transports.open(roleName());
+        isEmbedded = transport instanceof LocalTransport;
         if (transport instanceof LocalTransport local
                 && Deadlines.durationNs(config.requestTimeout()) >= LENDING_TIMEOUT_MIN_NS) {
             transport = new LendingTransport(local);
@@ -249,10 +254,21 @@ public final class ClientAgent implements Agent, IdleStrategy {
             }
         }
         current.connections.flush();
-        final boolean busy = current.calls.isBusy() || !topicWaits.isEmpty();
-        parkNs = Math.min(idleNs, busy ? PARK_BUSY_NS : PARK_IDLE_NS);
+        parkNs = Math.min(idleNs, quietNs(current, nowNs));
         logSurvived(nowNs);
         return work;
+    }
+
+    /**
+     * Returns how long the calls, connections and metadata need no cycle. A reply wakes the thread, so the wait for one
+     * needs no timer until it is overdue. With many clients in a JVM, such timers would take the processors from them.
+     */
+    private long quietNs(Context current, long nowNs) {
+        final long callsNs =
+                topicWaits.isEmpty() || current.metadata.unansweredNs(nowNs) > 0 ? current.calls.quietNs(nowNs) : 0;
+        final long checksNs =
+                isEmbedded ? 0 : Math.min(current.metadata.quietNs(nowNs), current.connections.quietNs(nowNs));
+        return Math.min(Math.max(PARK_BUSY_NS, callsNs), Math.max(ClientTask.TICK_NS, checksNs));
     }
 
     /** Returns the next command, which stays the next until it has completed. */

@@ -140,6 +140,11 @@ public final class Metadata {
         view = view.with(reply.cluster(), reply.topics());
     }
 
+    /** Returns how long no refresh is due; at most 0 during one. */
+    long quietNs(long nowNs) {
+        return call != null ? 0 : refreshAtAgeNs - (nowNs - askedAtNs);
+    }
+
     /** Starts a refresh if one is due. */
     void tick(Calls calls, long nowNs) {
         final MetadataCall running = call;

@@ -12,6 +12,7 @@ import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.client.RecordHandler;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
@@ -571,7 +572,8 @@ final class ClientConsumer implements Consumer {
 
     /** Returns how long the client thread may park. */
     long idleNs() {
-        return group == null ? fetcher.idleNs() : Math.min(fetcher.idleNs(), group.idleNs());
+        final long idleNs = group == null ? fetcher.idleNs() : Math.min(fetcher.idleNs(), group.idleNs());
+        return barriers.isIdle() && (group == null || group.isIdle()) ? idleNs : Math.min(idleNs, ClientTask.TICK_NS);
     }
 
     Fetcher fetcher() {

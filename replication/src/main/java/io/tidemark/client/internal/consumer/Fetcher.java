@@ -11,6 +11,7 @@ import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.AccessFailures;
 import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.EpochSearch;
 import io.tidemark.client.internal.agent.HostPort;
@@ -192,7 +193,7 @@ final class Fetcher {
 
     /** Returns how long the client thread may park before this fetcher has work. */
     long idleNs() {
-        return idleNs;
+        return backlogs > 0 || !searches.isEmpty() ? Math.min(idleNs, ClientTask.TICK_NS) : idleNs;
     }
 
     /** Thread-safe. */

@@ -5,6 +5,7 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.AccessFailures;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.GroupCall;
 import io.tidemark.client.internal.agent.GroupRequests;
@@ -175,7 +176,12 @@ final class GroupMember {
 
     /** Returns how long the client thread may park. */
     long idleNs() {
-        return isAssigned() && call == null ? Deadlines.left(nowNs, heartbeatAtNs) : Deadlines.FOREVER_NS;
+        if (isAssigned() && call == null) {
+            return Math.min(
+                    Deadlines.left(nowNs, heartbeatAtNs),
+                    Math.max(ClientTask.TICK_NS, maxPollNs - Math.max(0, nowNs - polledAtNs)));
+        }
+        return state == State.OUTSIDE ? Deadlines.FOREVER_NS : ClientTask.TICK_NS;
     }
 
     private boolean isAssigned() {

@@ -108,6 +108,10 @@ final class ReadBarriers {
         }
     }
 
+    boolean isIdle() {
+        return waiting.isEmpty();
+    }
+
     void tick(long nowNs) {
         if (!waiting.isEmpty()) {
             waiting.values().removeIf(partition -> partition.tick(nowNs));

@@ -3,6 +3,7 @@ package io.tidemark.client.internal.producer;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.metrics.internal.Counter;
+import io.tidemark.transport.HostMemory;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;

@@ -18,6 +18,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.BatchLimit;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
@@ -29,6 +30,7 @@ import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
+import io.tidemark.transport.HostMemory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,11 +104,6 @@ final class ClientProducer implements Producer {
                 new DeferredSends(agent, Math.min(config.bufferBytes(), host.waitingBytesMax()), deliveryTimeoutNs);
     }
 
-    /** Returns the sender, which only the client thread may use. */
-    Sender sender() {
-        return sender;
-    }
-
     /** Returns the amount of work done. Client thread only. */
     int tick(long nowNs) {
         if (transactions != null) {
@@ -114,6 +111,12 @@ final class ClientProducer implements Producer {
             return transactions.tick(nowNs) + deferred.tick() + sender.tick(nowNs) + transactions.tick(nowNs);
         }
         return deferred.tick() + conditional.tick() + sender.tick(nowNs);
+    }
+
+    /** Returns how long the client thread may park. */
+    long idleNs(long nowNs) {
+        final boolean isQuiet = !closed && transactions == null && deferred.isEmpty() && conditional.isIdle();
+        return Math.min(sender.idleNs(nowNs), isQuiet ? Deadlines.FOREVER_NS : ClientTask.TICK_NS);
     }
 
     void addMetrics(SnapshotBuilder snapshot) {

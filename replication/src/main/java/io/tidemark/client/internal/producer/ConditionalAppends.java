@@ -12,6 +12,7 @@ import io.tidemark.client.internal.agent.ClientMetrics;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.log.thread.Headroom;
+import io.tidemark.transport.HostMemory;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.HashMap;

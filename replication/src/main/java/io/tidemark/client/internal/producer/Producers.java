@@ -8,6 +8,7 @@ import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.transport.HostMemory;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -67,9 +68,8 @@ public final class Producers implements ClientTask {
         compressors.onCycle();
         idleNs = Deadlines.FOREVER_NS;
         for (int i = 0; i < open.size(); i++) {
-            final Sender sender = open.get(i).sender();
             work += open.get(i).tick(nowNs);
-            idleNs = Math.min(idleNs, sender.idleNs(nowNs));
+            idleNs = Math.min(idleNs, open.get(i).idleNs(nowNs));
         }
         // A producer may still be registering through a command.
         final boolean closeAll = draining && !agent.hasCommands();

@@ -14,6 +14,7 @@ import io.tidemark.client.internal.agent.BatchLimit;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.client.internal.agent.Snapshots;
 import io.tidemark.log.BatchBuilder;
+import io.tidemark.transport.HostMemory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -22,6 +22,7 @@ import io.tidemark.client.internal.FakePartition;
 import io.tidemark.coordination.Await;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.transport.HostMemory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,6 +10,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.BatchLimit;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.client.internal.agent.Snapshots;
+import io.tidemark.transport.HostMemory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

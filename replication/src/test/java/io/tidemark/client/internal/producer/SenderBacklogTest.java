@@ -20,6 +20,7 @@ import io.tidemark.client.internal.FakePartition;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.log.Compression;
+import io.tidemark.transport.HostMemory;
 import io.tidemark.transport.NettyTransport;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.tidemark.client.internal.producer;
+package io.tidemark.transport;
 
 import io.tidemark.log.memory.NativeMemory;
 import java.lang.management.BufferPoolMXBean;
@@ -41,7 +41,7 @@ public record HostMemory(long heapBytes, long directBytes, LongSupplier directUs
     }
 
     /** Returns the limit of direct memory that these JVM options set. */
-    static long directLimit(List<String> options, long heapBytes) {
+    public static long directLimit(List<String> options, long heapBytes) {
         long limit = heapBytes;
         for (String option : options) {
             if (option.startsWith(DIRECT_OPTION)) {
@@ -57,19 +57,24 @@ public record HostMemory(long heapBytes, long directBytes, LongSupplier directUs
      * Returns whether a producer that has {@code heldBytes} of direct memory may allocate more. Half of the JVM's
      * limit, or 256 MiB if that is less, is reserved for brokers, connections and the application.
      */
-    boolean mayAllocate(long heldBytes, long bytes) {
+    public boolean mayAllocate(long heldBytes, long bytes) {
         final long reserve = Math.min(RESERVE_BYTES_MAX, directBytes / 2);
         final long needed = bytes + (heldBytes + bytes <= SMALL_BYTES ? reserve / 2 : reserve);
         return heldBytes == 0 || directBytes - directUsedBytes.getAsLong() >= needed;
     }
 
+    /** Returns whether a client may enlarge a read buffer. Like a small producer, it may use half of the reserve. */
+    boolean mayEnlargeReads() {
+        return mayAllocate(1, ReceiveBuffer.CAPACITY);
+    }
+
     /** Returns how many futures and callbacks the incomplete sends of a producer may keep on the heap. */
-    long callbacksMax() {
+    public long callbacksMax() {
         return heapBytes / 512;
     }
 
     /** Returns how much heap a producer may use for sends that wait outside its buffer. */
-    long waitingBytesMax() {
+    public long waitingBytesMax() {
         return heapBytes / 32;
     }
 }
