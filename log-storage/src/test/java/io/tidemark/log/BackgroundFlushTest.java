@@ -98,6 +98,52 @@ class BackgroundFlushTest {
         }
     }
 
+    /** Opens a replica whose segments take two batches of {@link #appendLarge}, and whose flushes never run. */
+    private static Log openWithLateFlushes(LogStore store) {
+        store.flushOn(never -> {});
+        return store.openLog(
+                ORDERS, TOPIC, LogConfig.builder().segmentBytes(1_500_000).build());
+    }
+
+    private static void appendLarge(Log log) {
+        log.append(new byte[600_000]);
+    }
+
+    @Test
+    void shouldRollAReplicaWithoutAnFsyncWhileFlushesAreLate() throws IOException {
+        try (LogStore store = open("data", disk, FLUSH_BYTES)) {
+            final Log log = openWithLateFlushes(store);
+            appendLarge(log);
+            for (int i = 0; i < 4; i++) {
+                store.maintain();
+                final long fsyncs = disk.calls(Call.SYNC_DIRECTORY) + disk.calls(Call.FORCE);
+                appendLarge(log);
+                assertEquals(fsyncs, disk.calls(Call.SYNC_DIRECTORY) + disk.calls(Call.FORCE));
+            }
+            assertEquals(
+                    3,
+                    disk.list(root.resolve("data/orders-0")).stream()
+                            .filter(BackgroundFlushTest::isSegment)
+                            .count());
+        }
+    }
+
+    @Test
+    void shouldFailAReplicaWhoseRollCannotBePrepared() {
+        final LogStore store = open("data", disk, FLUSH_BYTES);
+        final Log log = openWithLateFlushes(store);
+        appendLarge(log);
+        maintainForASecond(store);
+        disk.failNth(Call.SYNC_DIRECTORY, path -> path.endsWith("orders-0"), 1, new IOException("injected"));
+        store.maintain();
+        assertFalse(log.isFailed(), "a small log needs no fsync");
+
+        appendLarge(log);
+        store.maintain();
+        assertTrue(log.isFailed());
+        store.abandon();
+    }
+
     @Test
     void shouldFlushOnlyAtTheLimitAndAfterTheDelay() {
         try (LogStore store = open("data", disk, FLUSH_BYTES)) {

@@ -314,6 +314,7 @@ public final class OpenLog implements SizeLimit.Counted {
             return 0;
         }
         try {
+            active.prepareRoll();
             retention.observe(nowMs);
             retention.markPause(nowMs);
             retention.ages().maintain(nowMs);

@@ -55,7 +55,7 @@ public final class DirectorySync {
      *
      * @return false when all are durable
      */
-    boolean isPending() {
+    public boolean isPending() {
         return synced != changes;
     }
 

@@ -33,6 +33,11 @@ public final class ActiveSegment {
 
     private static final int OWED_SEGMENTS_MAX = 1024;
 
+    /** A roll is prepared from this part of the segment size on, so that many small logs cause no fsyncs. */
+    private static final int PREPARED_PART = 16;
+
+    private static final int PREPARED_BYTES_MIN = 1 << 20;
+
     private final LogContext context;
     private final LogStatus status;
     private final LogSegments segments;
@@ -220,6 +225,36 @@ public final class ActiveSegment {
     }
 
     /**
+     * Does the fsync of the directory that a replica's next roll needs, during which its owner could serve no other
+     * log. A background flush does it only after the records, which is too late on a busy disk. Called by maintenance.
+     */
+    public void prepareRoll() throws IOException {
+        if (context.isStandalone()
+                || !isWriting()
+                || !flushPoint.directorySync().isPending()) {
+            return;
+        }
+        final LogView view = segments.view();
+        final int size = view.active().size();
+        if (size < PREPARED_BYTES_MIN
+                || size < settings.segmentBytes(context.reserve(), view.sizeBytes()) / PREPARED_PART) {
+            return;
+        }
+        synchronized (status.flushLock()) {
+            try {
+                if (status.isUsable()) {
+                    flushPoint.directorySync().sync();
+                }
+            } catch (final NoDescriptorException e) {
+                throw e;
+            } catch (final IOException e) {
+                // Before the lock is released, because a repeated fsync can falsely succeed.
+                throw status.fail("log cannot be flushed to disk", e);
+            }
+        }
+    }
+
+    /**
      * Rolls to a new segment, allocating it first so that a full disk changes nothing. The old segment is trimmed
      * immediately, so recovery can treat an untrimmed non-final segment as evidence of data loss.
      */
@@ -228,7 +263,7 @@ public final class ActiveSegment {
         Headroom.requireStack();
         fileCheck.requireActive();
         final Segment segment = Segment.empty(context.files(), baseOffset);
-        // Usually a no-op, unless maintenance is a segment behind or this is the first roll.
+        // Usually a no-op, after a flush or prepareRoll.
         flushPoint.directorySync().sync();
         try {
             return rollTo(segment, old, length, settle, use);
