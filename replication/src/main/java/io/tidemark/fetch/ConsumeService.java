@@ -499,8 +499,9 @@ public final class ConsumeService {
         }
         partition.traffic().onConsumed(headers.recordCount(partition.log, slice), slice.length());
         encode(consume, partition, ErrorCode.NONE, "", consume.readsCommitted ? committed.aborted() : noneAborted);
+        int bytes = slice.length();
         requester.connection().send(writer.buffer(), 0, writer.length(), slices, 1);
-        requester.onSent();
+        requester.onRecordsSent(bytes);
         return true;
     }
 

@@ -59,6 +59,8 @@ final class FetchEntry {
     long divergingEndOffset = -1;
     /** The entry's share of the reply being built. */
     int payloadLength;
+    /** Whether the last data sent was so little that the next may use a reply's spare room. */
+    boolean isLight = true;
     /** The fetch offset when data was last sent, or -1. A later read from there suggests corruption. */
     long sentDataAt = -1;
 

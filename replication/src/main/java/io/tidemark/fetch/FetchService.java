@@ -29,6 +29,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * ready, so one that did not fit comes first in the next reply. An error in one does not affect the others, and
  * neither does one whose records are not in memory: it becomes ready again after its {@link ColdRead load}.
  *
+ * <p>A partition with little traffic does not wait for the turns of busy ones. It may use the spare room that the
+ * follower's buffer has beyond the requested size, so it takes no turn from them either.
+ *
  * <p>A new high watermark alone completes a parked fetch only if the follower has readers; otherwise it is included in
  * the next reply. A new request replaces a parked one, which gets no reply.
  */
@@ -349,6 +352,7 @@ public final class FetchService {
         sliceCount = 0;
         try {
             choose(session, nowNs);
+            chooseLight(session, nowNs);
             boolean hasNews = session.hasNewsForReaders || !session.unsentRounds.isEmpty();
             if (chosenCount == 0 && !hasNews && nowNs < session.parkedUntilNs) {
                 return false;
@@ -389,7 +393,7 @@ public final class FetchService {
             entry.ready = false;
             if (entry.armed && entry.code == ErrorCode.NONE && throttle.isLimited() && entry.isBeingAdded()) {
                 session.throttle(entry);
-            } else if (!add(entry, session.maxBytes, nowNs)) {
+            } else if (!add(entry, entry.isLight ? session.withSpareRoom(session.maxBytes) : session.maxBytes, nowNs)) {
                 entry.ready = true;
                 session.ready.addFirst(entry);
                 session.throttledFirst = !session.throttledFirst;
@@ -398,6 +402,19 @@ public final class FetchService {
         }
         session.throttledFirst = !session.throttledFirst && !hasRoom(session.maxBytes);
         chooseThrottled(session, schedule, nowNs);
+    }
+
+    /** Adds the light partitions whose turn has not come. The others keep their order. */
+    private void chooseLight(FetchSession session, long nowNs) {
+        int limit = session.withSpareRoom(Math.max(session.maxBytes, chosenBytes));
+        for (int left = session.ready.size(); left > 0; left--) {
+            FetchEntry entry = session.ready.removeFirst();
+            entry.ready = false;
+            boolean mayPass = entry.isLight && hasRoom(limit) && !entry.isCatchingUp();
+            if (!mayPass || !add(entry, limit, nowNs)) {
+                session.makeReady(entry);
+            }
+        }
     }
 
     private void chooseThrottled(FetchSession session, ReplicationThrottle.Schedule schedule, long nowNs) {
@@ -497,6 +514,7 @@ public final class FetchService {
         partition.onRead(slice, nowNs);
         sliceCount++;
         entry.payloadLength = slice.length();
+        entry.isLight = slice.length() <= FetchSession.LIGHT_BYTES_MAX;
         return true;
     }
 

@@ -12,6 +12,12 @@ public final class FetchSession {
     /** How far a further partition's first batch may exceed the requested size. The follower's buffer allows for it. */
     private static final int EXCESS_BYTES_MAX = 128 * 1024;
 
+    /** Half of a producer's default batch, so that a partition with full batches is not light. */
+    static final int LIGHT_BYTES_MAX = 32 * 1024;
+
+    /** Light partitions enlarge a reply by at most this part, because a slow link may be the reason for its size. */
+    private static final int SPARE_PART = 8;
+
     final Connection connection;
     final int broker;
     final long incarnation;
@@ -78,6 +84,11 @@ public final class FetchSession {
         }
         // The operator has chosen to slow this replica, so producers do not wait for it.
         window.remove(entry);
+    }
+
+    /** Returns the size up to which light partitions may fill a reply of so many bytes. */
+    int withSpareRoom(int bytes) {
+        return bytes + (int) Math.max(0, Math.min(payloadMax() - bytes, maxBytes / SPARE_PART));
     }
 
     long payloadMax() {

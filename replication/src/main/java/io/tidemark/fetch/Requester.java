@@ -26,6 +26,11 @@ public interface Requester {
     /** Schedules a flush of the connection at the end of the batch of events. */
     void onSent();
 
+    /** Like {@link #onSent}, for a reply with so many bytes of records. */
+    default void onRecordsSent(int bytes) {
+        onSent();
+    }
+
     /** Checks the right to a parked read again. If it was revoked, sends the reply and returns false. */
     default boolean readmitConsume(long correlationId, String topic) {
         return true;

@@ -23,12 +23,17 @@ import org.slf4j.LoggerFactory;
  * <p>Reading pauses when the connection is not writable or its pending requests reach the limit. It resumes once the
  * connection is writable and they have fallen to half the limit. It also pauses while a producer is too far ahead of
  * a follower.
+ *
+ * <p>A few bytes of requests can ask for many megabytes. A socket's turn therefore ends once its replies have {@link
+ * #TURN_BYTES} of records, and the transport delivers its further requests after those of the other connections.
  */
 public final class InboundConnection implements ConnectionHandler, ServiceClient, Pausable {
     private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.pipeline.InboundConnection");
 
     /** The estimate for a parked read or a produce request that waits for replication. */
     private static final int PENDING_BYTES = 128;
+
+    private static final int TURN_BYTES = 256 * 1024;
 
     /** The lane that serves the connection. */
     public interface Owner {
@@ -74,6 +79,7 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
     private int peerVersion;
     private int pending;
     private int pauses;
+    private long turnBytes;
     private boolean reading = true;
     private boolean flushQueued;
     private boolean closed;
@@ -266,12 +272,23 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
     }
 
     @Override
+    public void onRecordsSent(int bytes) {
+        onSent();
+        turnBytes += bytes;
+        if (turnBytes >= TURN_BYTES && mayResume() && !connection.isInProcess()) {
+            // Until the flush at the end of this batch.
+            setReading(false);
+        }
+    }
+
+    @Override
     public boolean hasRoom() {
         return connection.isWritable() || flushNow();
     }
 
     public void flush() {
         flushQueued = false;
+        turnBytes = 0;
         if (flushNow() && !reading) {
             resume();
         }
@@ -330,8 +347,12 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
         }
     }
 
+    private boolean mayResume() {
+        return !closed && pauses == 0 && pending <= pendingMax / 2 && connection.isWritable();
+    }
+
     private void resume() {
-        if (!closed && pauses == 0 && pending <= pendingMax / 2 && connection.isWritable()) {
+        if (mayResume()) {
             setReading(true);
         }
     }
