@@ -1,7 +1,6 @@
 package io.tidemark.jmh.cluster;
 
 import com.alipay.remoting.rpc.RpcServer;
-import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
@@ -21,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +30,9 @@ import org.agrona.IoUtil;
 /** Three SOFAJRaft nodes in this JVM. Each sample has its own group, so RocksDB does no work between samples. */
 final class JraftCluster implements RunningCluster {
     private static final int ELECTION_TIMEOUT_MS = 30_000;
+
+    /** At full load, an application batches its records, as Tidemark's producer does. */
+    private static final int RECORDS_PER_TASK = 10;
 
     private final List<PeerId> peers = new ArrayList<>();
     private final Path directory;
@@ -95,7 +98,10 @@ final class JraftCluster implements RunningCluster {
         public void onApply(Iterator entries) {
             for (; entries.hasNext(); entries.next()) {
                 if (isCounter) {
-                    long next = value + entries.getData().duplicate().getLong();
+                    long next = value;
+                    for (ByteBuffer commands = entries.getData().duplicate(); commands.hasRemaining(); ) {
+                        next += commands.getLong();
+                    }
                     value = next;
                 }
                 if (entries.done() != null) {
@@ -113,7 +119,8 @@ final class JraftCluster implements RunningCluster {
         private final List<Node> nodes;
         private final Node leader;
         private final byte[] value;
-        private final Closure done;
+        private final Runnable onCommit;
+        private final ByteBuffer batch;
         private final boolean isReading;
 
         GroupSender(List<Node> nodes, Load load, Runnable onCommit) {
@@ -121,23 +128,32 @@ final class JraftCluster implements RunningCluster {
             value = load.option().isCounter() ? ReplicatedCounter.encode(1) : load.newValue();
             isReading = load.option() == Load.Option.COUNTER_READ;
             leader = nodes.stream().filter(Node::isLeader).findAny().orElseThrow();
-            done = status -> {
-                count(status);
-                onCommit.run();
-                window.leave();
-            };
+            this.onCommit = onCommit;
+            batch = ByteBuffer.allocate(value.length * (load.pace() == Load.Pace.THROUGHPUT ? RECORDS_PER_TASK : 1));
         }
 
-        private void count(Status status) {
+        private void count(Status status, int records) {
             if (status.isOk()) {
-                committed.incrementAndGet();
+                committed.addAndGet(records);
             }
         }
 
         @Override
         public void send() throws InterruptedException {
+            if (!batch.put(value).hasRemaining()) {
+                applyBatch();
+            }
+        }
+
+        private void applyBatch() throws InterruptedException {
+            int records = batch.position() / value.length;
             window.enter();
-            leader.apply(new Task(ByteBuffer.wrap(value), done));
+            leader.apply(new Task(ByteBuffer.wrap(Arrays.copyOf(batch.array(), batch.position())), status -> {
+                count(status, records);
+                onCommit.run();
+                window.leave();
+            }));
+            batch.clear();
         }
 
         @Override
@@ -153,17 +169,20 @@ final class JraftCluster implements RunningCluster {
                     result.complete(status);
                 }
             });
-            count(result.join());
+            count(result.join(), 1);
         }
 
         private void applyAndWait() {
             CompletableFuture<Status> result = new CompletableFuture<>();
             leader.apply(new Task(ByteBuffer.wrap(value), result::complete));
-            count(result.join());
+            count(result.join(), 1);
         }
 
         @Override
         public void flush() throws InterruptedException {
+            if (batch.position() > 0) {
+                applyBatch();
+            }
             window.awaitEmpty();
         }
 

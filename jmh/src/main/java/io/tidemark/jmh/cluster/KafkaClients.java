@@ -75,6 +75,7 @@ final class KafkaClients implements RunningCluster {
         private final AtomicLong committed = new AtomicLong();
         private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
         private final List<TopicPartition> partitions;
+        private final int fetchWaitMs;
         private long sent;
 
         KafkaSender(KafkaProducer<byte[], byte[]> producer, String topic, Load load, Runnable onCommit)
@@ -82,6 +83,8 @@ final class KafkaClients implements RunningCluster {
             this.producer = producer;
             this.topic = topic;
             value = load.newValue();
+            // After a rewind, the consumer first waits for the reply to its fetch at the end.
+            fetchWaitMs = load.pace() == Load.Pace.CONSUME ? 5 : 500;
             partitions = IntStream.range(0, load.partitions())
                     .mapToObj(partition -> new TopicPartition(topic, partition))
                     .toList();
@@ -129,7 +132,7 @@ final class KafkaClients implements RunningCluster {
 
         @Override
         public Reader openReader() {
-            return new KafkaReader(bootstrap, partitions);
+            return new KafkaReader(bootstrap, partitions, fetchWaitMs);
         }
 
         @Override
@@ -179,10 +182,10 @@ final class KafkaClients implements RunningCluster {
     private static final class KafkaReader implements Reader {
         private final KafkaConsumer<byte[], byte[]> consumer;
 
-        KafkaReader(String bootstrap, List<TopicPartition> partitions) {
-            // After a rewind, the consumer first waits for the reply to its fetch at the end.
-            Map<String, Object> config =
-                    Map.of("bootstrap.servers", bootstrap, "receive.buffer.bytes", -1, "fetch.max.wait.ms", 5);
+        KafkaReader(String bootstrap, List<TopicPartition> partitions, int fetchWaitMs) {
+
+            Map<String, Object> config = Map.of(
+                    "bootstrap.servers", bootstrap, "receive.buffer.bytes", -1, "fetch.max.wait.ms", fetchWaitMs);
             consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
             consumer.assign(partitions);
             partitions.forEach(consumer::position);

@@ -18,6 +18,8 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         STEADY,
         /** When a consumer has received the previous one. */
         END_TO_END,
+        /** Five per second. Each of 1,000 clients consumes all of them. */
+        FAN_OUT,
         /** All at first. A consumer then reads them again and again. */
         CONSUME,
         /** All at first, to two replicas. A third replica then copies them. */

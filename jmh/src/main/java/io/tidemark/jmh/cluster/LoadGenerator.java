@@ -63,6 +63,7 @@ final class LoadGenerator {
             case ONE_IN_FLIGHT -> measure(() -> oneInFlight(sender::sendAndWait));
             case FIXED_RATE, STEADY -> measure(this::scheduled);
             case END_TO_END -> endToEnd((TopicSender) sender);
+            case FAN_OUT -> fanOut((TopicSender) sender);
             case CONSUME -> consume((TopicSender) sender);
             case CATCH_UP -> catchUp((TopicSender) sender);
             case FAILOVER -> throw new IllegalArgumentException("a failover has no duration: load=" + load);
@@ -86,6 +87,11 @@ final class LoadGenerator {
             sender.flush();
             return metrics;
         }
+    }
+
+    private Map<String, Double> fanOut(TopicSender topic) throws Exception {
+        sent = durationNs / FanOut.INTERVAL_NS;
+        return new FanOut(topic, Math.toIntExact(sent)).sample();
     }
 
     private Map<String, Double> consume(TopicSender topic) throws Exception {

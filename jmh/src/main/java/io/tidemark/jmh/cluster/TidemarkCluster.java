@@ -211,7 +211,7 @@ final class TidemarkCluster implements RunningCluster {
 
         @Override
         public Reader openReader() {
-            Client own = connector.get();
+            Client own = Client.connect(Startup.HOST + ":" + site.port(0));
             Consumer consumer = own.consumer();
             consumer.assign(partitions);
             consumer.endOffsets(partitions).forEach(consumer::seek);

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.agrona.CloseHelper;
@@ -20,14 +21,22 @@ import org.agrona.CloseHelper;
  * next load.
  */
 final class ClusterRounds implements AutoCloseable {
+    /** The duration of a cluster's first failover, which runs code that no JVM of the cluster has run before. */
+    static final String FIRST_FAILOVER = "first-ms";
+
     /** Lets a cluster finish deleting its topic before the next one is measured. */
     private static final Duration PAUSE = Duration.ofMillis(250);
 
     /** Large batches alone make too few requests for the JIT to compile the request path. */
     private static final Load REQUESTS = new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.NONE);
 
-    /** After this time a load is measured anyway, and the page marks its figure. */
-    private static final Duration WARMUP_MAX = Duration.ofMinutes(2);
+    /** The loads of a run share this time, because each also warms the cluster for the next. */
+    private static final Duration WARMUP_OF_RUN = Duration.ofMinutes(2);
+
+    private static final Duration WARMUP_SHARE_MIN = Duration.ofSeconds(10);
+
+    /** Kafka's JVMs have much more code to compile, so they get this multiple of each warm-up. */
+    private static final int KAFKA_WARMUP_FACTOR = 3;
 
     private record Cluster(Build build, ClusterType type) {
         static Cluster of(Source.Cluster source) {
@@ -44,7 +53,14 @@ final class ClusterRounds implements AutoCloseable {
     private final Effort effort;
     private final Path target;
 
-    ClusterRounds(Effort effort, Path target) {
+    /** After this time a load is measured anyway, and the page marks its figure. */
+    private final long warmupMaxNs;
+
+    ClusterRounds(Effort effort, Path target, List<Source.Cluster> all) {
+        long loads = Stream.concat(Stream.of(REQUESTS), all.stream().map(Source.Cluster::load))
+                .distinct()
+                .count();
+        warmupMaxNs = Math.max(WARMUP_SHARE_MIN.toNanos(), WARMUP_OF_RUN.toNanos() / loads);
         this.effort = effort;
         this.target = target;
     }
@@ -81,17 +97,22 @@ final class ClusterRounds implements AutoCloseable {
         return load.pace() == Load.Pace.FAILOVER;
     }
 
-    /** The round before the first is the warm-up. */
+    /** The round before the first is the warm-up, or the first failover. */
     private void measure(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
-        for (int round = -1; round < effort.rounds; round++) {
+        long startNs = System.nanoTime();
+        for (int round = -1; effort.needsRound(round, System.nanoTime() - startNs); round++) {
             for (Source.Cluster source : turns) {
                 Cluster cluster = Cluster.of(source);
                 try {
-                    if (round < 0) {
-                        warm(cluster, source.load());
-                    } else {
+                    if (round >= 0) {
                         Thread.sleep(PAUSE.toMillis());
                         samples.add(source, sample(cluster, source.load(), "sample"));
+                    } else if (isFailover(source.load())) {
+                        Double ms = sample(cluster, source.load(), "first").get("ms");
+                        samples.add(source, Map.of(FIRST_FAILOVER, Objects.requireNonNull(ms)));
+                    } else {
+                        warm(cluster, source.load());
+                        startNs = System.nanoTime();
                     }
                 } catch (IOException e) {
                     System.err.println("compare: " + cluster + " failed: " + e);
@@ -104,16 +125,16 @@ final class ClusterRounds implements AutoCloseable {
         }
     }
 
-    /** A failover has no share of the compilers, so its warm-up is one sample. It is rare in production too. */
     private void warm(Cluster cluster, Load load) throws IOException {
-        if (!processes.containsKey(cluster) && !isFailover(load) && !load.equals(REQUESTS)) {
+        if (!processes.containsKey(cluster) && !load.equals(REQUESTS)) {
             warm(cluster, REQUESTS);
         }
         long startNs = System.nanoTime();
+        long limitNs = warmupMaxNs * (cluster.type() == ClusterType.KAFKA ? KAFKA_WARMUP_FACTOR : 1);
         boolean isWarm;
         do {
             isWarm = Samples.isWarm(sample(cluster, load, "warm-up"));
-        } while (!isWarm && System.nanoTime() - startNs < WARMUP_MAX.toNanos());
+        } while (!isWarm && System.nanoTime() - startNs < limitNs);
     }
 
     private Map<String, Double> sample(Cluster cluster, Load load, String purpose) throws IOException {
@@ -134,7 +155,7 @@ final class ClusterRounds implements AutoCloseable {
         return Duration.ofMillis(
                 switch (load.pace()) {
                     case THROUGHPUT -> load.option() == Load.Option.RETENTION ? 8_000 : 2_000;
-                    case STEADY, FIXED_RATE -> 5_000;
+                    case STEADY, FIXED_RATE, FAN_OUT -> 5_000;
                     case ONE_IN_FLIGHT, END_TO_END, CONSUME -> 1_500;
                     case CATCH_UP, FAILOVER -> 0;
                 });

@@ -16,11 +16,12 @@ final class ColdStarts {
 
     static void run(List<Source.Start> starts, Effort effort, Samples samples, Path target) {
         List<Source.Start> sources = new ArrayList<>(starts);
-        for (int round = 0; round <= effort.rounds; round++) {
+        long startNs = System.nanoTime();
+        for (int round = -1; effort.needsRound(round, System.nanoTime() - startNs); round++) {
             for (Source.Start source : sources) {
                 try {
                     Map<String, Double> metrics = sample(source, target);
-                    if (round > 0) {
+                    if (round >= 0) {
                         samples.add(source, metrics);
                     }
                 } catch (IOException e) {

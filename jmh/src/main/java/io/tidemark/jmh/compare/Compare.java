@@ -16,8 +16,8 @@ public final class Compare {
     private static final String USAGE = """
         Usage: jmh/compare [--quick] [--rows PREFIX,...] [--release COMMIT] [--json FILE] [--page]
                jmh/compare --page FILE...
-               jmh/compare --no-flag ...  runs Tidemark without --add-exports; must be the first option
-          --quick  take one sample of each figure instead of five
+               jmh/compare --flag ...  runs Tidemark with --add-exports; must come first (default: --no-flag)
+          --quick  take one sample of each figure instead of three to five
           --rows   run only the rows whose names start with one of the prefixes
           --release  also run each row on the build of an earlier commit or tag, and print the ratio to it
           --list   print the rows without running them
@@ -110,7 +110,7 @@ public final class Compare {
             throws IOException, InterruptedException {
         long startNs = System.nanoTime();
         Files.createDirectories(target.resolve("compare"));
-        try (ClusterRounds clusters = new ClusterRounds(effort, target)) {
+        try (ClusterRounds clusters = new ClusterRounds(effort, target, sources(rows, Source.Cluster.class))) {
             for (List<Row> left = rows; !left.isEmpty(); ) {
                 String title = left.get(0).heading().section();
                 List<Row> section = left.stream()

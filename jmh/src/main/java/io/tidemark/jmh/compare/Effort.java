@@ -1,14 +1,24 @@
 package io.tidemark.jmh.compare;
 
-/** How long the comparison runs. */
+import java.time.Duration;
+
+/** How many samples the comparison takes. In a round, each of the sources that take turns yields one sample. */
 enum Effort {
-    QUICK(1),
-    FULL(5);
+    QUICK(1, 1),
+    FULL(3, 5);
 
-    /** The samples of each source. */
-    final int rounds;
+    /** Once the rounds have taken this long, their minimum is enough. */
+    private static final Duration ENOUGH = Duration.ofSeconds(50);
 
-    Effort(int rounds) {
-        this.rounds = rounds;
+    private final int roundsMin;
+    private final int roundsMax;
+
+    Effort(int roundsMin, int roundsMax) {
+        this.roundsMin = roundsMin;
+        this.roundsMax = roundsMax;
+    }
+
+    boolean needsRound(int finished, long elapsedNs) {
+        return finished < (elapsedNs < ENOUGH.toNanos() ? roundsMax : roundsMin);
     }
 }

@@ -32,7 +32,7 @@ final class JmhForks {
 
     private static final long TIMEOUT_MINUTES = 2;
     private static final TimeValue ITERATION_TIME = TimeValue.milliseconds(300);
-    private static final int WARMUP_FACTOR_MAX = 4;
+    private static final int WARMUP_FACTOR_MAX = 2;
     private static final String CLASS_PATH = "java.class.path";
 
     private JmhForks() {}
@@ -40,7 +40,8 @@ final class JmhForks {
     static void run(List<Source.Jmh> sources, Effort effort, Samples samples, Path target) {
         List<Source.Jmh> turns = new ArrayList<>(sources);
         Map<Source.Jmh, Integer> warmups = new HashMap<>();
-        for (int round = 0; round < effort.rounds; round++) {
+        long startNs = System.nanoTime();
+        for (int round = 0; effort.needsRound(round, System.nanoTime() - startNs); round++) {
             for (Source.Jmh source : turns) {
                 Path log = target.resolve("compare/" + source.benchmark() + "-" + String.join("-", source.parameters())
                         + source.build().suffix() + ".log");

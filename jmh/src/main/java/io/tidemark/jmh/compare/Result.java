@@ -65,11 +65,7 @@ record Result(Row.Heading heading, List<Series> series) {
         if (each.failure() != null) {
             return "failed";
         }
-        String range = each.samples().size() == 1
-                ? ""
-                : " (" + number(Collections.min(each.samples())) + " to " + number(Collections.max(each.samples()))
-                        + ")";
-        return number(each.median()) + " " + heading.unit() + range
+        return number(each.median()) + " " + heading.unit()
                 + (each.compilerPercent() < COMPILER_PERCENT_MAX ? "" : " †");
     }
 

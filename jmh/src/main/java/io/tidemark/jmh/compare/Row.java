@@ -9,7 +9,7 @@ record Row(Heading heading, List<Figure> figures) {
     enum Kind {
         /** Tidemark's rate, divided by the peer's; higher is better. */
         RATE,
-        /** The peer's time, divided by Tidemark's; higher is better. */
+        /** The peer's time or memory, divided by Tidemark's; higher is better. */
         TIME
     }
 

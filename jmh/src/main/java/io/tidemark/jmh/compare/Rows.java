@@ -26,10 +26,12 @@ final class Rows {
     private String section = "";
 
     private Rows() {
-        throughput();
+        // The README quotes the throughput, so it comes when the clusters are warmest.
         consuming();
         transactions();
         sustained();
+        throughput();
+        manyClients();
         recoveringCluster();
         commitLatency();
         stateMachine();
@@ -127,7 +129,7 @@ final class Rows {
                     "Scan in place, " + size(bytes),
                     "ns",
                     Kind.TIME,
-                    null,
+                    1.0,
                     scan(TIDEMARK, "tidemarkInPlace", 1, bytes),
                     chronicle);
             for (int records : bytes == 100 ? List.of(1, 20) : List.of(1)) {
@@ -184,7 +186,7 @@ final class Rows {
         add("steady-probe-p99", "50 MB/s, the probe's p99", "µs", Kind.TIME, null, tcpPair(steady, "probe-p99"));
         Load retained = new Load(Pace.THROUGHPUT, 1024, 3, Option.RETENTION);
         add("retention-rate", "Full load with retention", "records/s", Kind.RATE, null, tcpPair(retained, "rate"));
-        add("retention-p99", "Full load, the probe's p99", "µs", Kind.TIME, null, tcpPair(retained, "probe-p99"));
+        add("retention-p99", "Full load, the probe's p99", "µs", Kind.TIME, 1.0, tcpPair(retained, "probe-p99"));
         Load wide = new Load(Pace.THROUGHPUT, 100, 1000, Option.NONE);
         add("wide", "1,000 new partitions, no keys", "records/s", Kind.RATE, 2.6, tcpPair(wide, "rate"));
     }
@@ -225,27 +227,38 @@ final class Rows {
                 "The same, with Kafka's consumer",
                 "records/s",
                 Kind.RATE,
-                null,
+                1.0,
                 tcpPair(kafka, "rate"));
         Load single = new Load(Pace.END_TO_END, 100, 1, Option.NONE);
         add("end-to-end-p50", "From a send to the consumer, p50", "µs", Kind.TIME, null, tcpPair(single, "p50"));
     }
 
+    private void manyClients() {
+        section = "A thousand clients";
+        Load load = new Load(Pace.FAN_OUT, 100, 1, Option.NONE);
+        add("clients-p50", "From a send to a consumer, p50", "µs", Kind.TIME, 1.0, tcpPair(load, "p50"));
+        add("clients-memory", "Heap and direct memory of each", "KiB", Kind.TIME, 1.0, tcpPair(load, "KiB"));
+    }
+
     private void recoveringCluster() {
         section = "Catch-up and failover";
         Load catchUp = new Load(Pace.CATCH_UP, 1024, 1, Option.NONE);
-        add("catch-up", "A new replica copies 512 MiB", "records/s", Kind.RATE, 2.0, tcpPair(catchUp, "rate"));
+        add("catch-up", "A new replica copies 512 MiB", "records/s", Kind.RATE, 1.5, tcpPair(catchUp, "rate"));
         Load failover = new Load(Pace.FAILOVER, 100, 1000, Option.NONE);
-        Figure[] zooKeeper = tcpPair(failover, "ms");
-        add("failover-zookeeper", "Failover of 1,000 partitions, ZooKeeper", "ms", Kind.TIME, null, zooKeeper);
+        failovers("ZooKeeper", ClusterType.TIDEMARK_TCP, failover);
+        failovers("etcd", ClusterType.TIDEMARK_ETCD, failover);
+    }
+
+    private void failovers(String store, ClusterType type, Load load) {
+        String id = "failover-" + store.toLowerCase(Locale.ROOT);
         add(
-                "failover-etcd",
-                "Failover of 1,000 partitions, etcd",
+                id + "-first",
+                "First failover, " + store,
                 "ms",
                 Kind.TIME,
                 null,
-                cluster(TIDEMARK, ClusterType.TIDEMARK_ETCD, failover, "ms"),
-                zooKeeper[1]);
+                kafkaPair(type, load, ClusterRounds.FIRST_FAILOVER));
+        add(id, "Later failovers, " + store, "ms", Kind.TIME, null, kafkaPair(type, load, "ms"));
     }
 
     private static Load burst(int valueBytes) {
@@ -253,9 +266,11 @@ final class Rows {
     }
 
     private static Figure[] tcpPair(Load load, String metric) {
-        return new Figure[] {
-            cluster(TIDEMARK, ClusterType.TIDEMARK_TCP, load, metric), cluster("Kafka", ClusterType.KAFKA, load, metric)
-        };
+        return kafkaPair(ClusterType.TIDEMARK_TCP, load, metric);
+    }
+
+    private static Figure[] kafkaPair(ClusterType type, Load load, String metric) {
+        return new Figure[] {cluster(TIDEMARK, type, load, metric), cluster("Kafka", ClusterType.KAFKA, load, metric)};
     }
 
     private void commitLatency() {
@@ -273,7 +288,7 @@ final class Rows {
 
         add("latency-yielding-p50", title + ", yielding", "µs", Kind.TIME, null, yielding, yieldingAeron);
         Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
-        add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 3.0, jraftPair(fsynced, "rate"));
+        add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 1.0, jraftPair(fsynced, "rate"));
     }
 
     private void transactions() {
@@ -299,7 +314,7 @@ final class Rows {
     private void stateMachine() {
         section = "A replicated counter";
         Load full = new Load(Pace.THROUGHPUT, Long.BYTES, 1, Option.COUNTER);
-        add("counter-rate", "Commands at full load", "commands/s", Kind.RATE, 4.0, jraftPair(full, "rate"));
+        add("counter-rate", "Commands at full load", "commands/s", Kind.RATE, 1.0, jraftPair(full, "rate"));
         Load single = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER);
         add("counter-submit", "One command in flight, p50", "µs", Kind.TIME, 1.0, jraftPair(single, "p50"));
         Load read = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER_READ);

@@ -47,6 +47,26 @@ class CompareTest {
     }
 
     @Test
+    void slowRoundsEndAfterThreeSamplesAndFastOnesAfterFive() {
+        assertTrue(Effort.FULL.needsRound(2, Long.MAX_VALUE));
+        assertFalse(Effort.FULL.needsRound(3, Long.MAX_VALUE));
+        assertTrue(Effort.FULL.needsRound(4, 0));
+        assertFalse(Effort.FULL.needsRound(5, 0));
+    }
+
+    @Test
+    void theFirstFailoverHasItsOwnRow() {
+        List<Row> rows = Rows.select(List.of("failover-etcd"));
+        Source source = rows.get(0).figures().get(0).source();
+        Samples samples = new Samples();
+        samples.add(source, Map.of(ClusterRounds.FIRST_FAILOVER, 900.0));
+        samples.add(source, Map.of("ms", 100.0));
+        assertEquals(
+                List.of("900 ms", "100 ms"),
+                rows.stream().map(row -> samples.result(row).figureText(0)).toList());
+    }
+
+    @Test
     void stolenTimeIsAShareOfAllTimesButThoseOfGuests() {
         StolenTime before = StolenTime.parse("cpu  100 0 100 100 0 0 0 100 7 7");
         assertEquals(25, StolenTime.parse("cpu  130 0 110 135 0 0 0 125 37 7").percentSince(before));
@@ -60,8 +80,8 @@ class CompareTest {
             samples.add(row.figures().get(0).source(), Map.of("rate", 2.0, CompilerShare.METRIC, percent));
             samples.add(row.figures().get(1).source(), Map.of("rate", 1.0, CompilerShare.METRIC, percent + 1));
         }
-        assertEquals("2 records/s (2 to 2)", samples.result(row).figureText(0));
-        assertEquals("1 records/s (1 to 1) †", samples.result(row).figureText(1));
+        assertEquals("2 records/s", samples.result(row).figureText(0));
+        assertEquals("1 records/s †", samples.result(row).figureText(1));
     }
 
     @Test
@@ -123,8 +143,8 @@ class CompareTest {
         assertTrue(text.startsWith("before\n") && text.endsWith("\nkept\n" + Page.END + "\nafter"), text);
         assertFalse(text.contains("stale") || text.contains("missed"), text);
         for (String part : List.of(
-                "| a < b | 12 ms | Peer: 6 ms (4 to 8) | 0.5 × (one sample), **slower** |",
-                "| a < b | 2 ms | Peer: 6 ms (4 to 8) | 3 × (one sample) |",
+                "| a < b | 12 ms | Peer: 6 ms | 0.5 × (one sample), **slower** |",
+                "| a < b | 2 ms | Peer: 6 ms | 3 × (one sample) |",
                 "| a < b | failed",
                 "`--quick`")) {
             assertTrue(text.contains(part), text);
