@@ -58,7 +58,7 @@ public class CrashRecoveryBenchmark extends PeerBenchmark {
         return stop.equals("clean");
     }
 
-    /** A Tidemark log. After a crash it has no clean shutdown marker and no recovery point. */
+    /** A Tidemark log. After a crash it has no clean shutdown marker, and nothing that a flush writes. */
     @State(Scope.Thread)
     public static class TidemarkState {
         private BenchmarkDirectory directory;
@@ -80,7 +80,13 @@ public class CrashRecoveryBenchmark extends PeerBenchmark {
             Files.delete(directory.path().resolve("tidemark.clean-stop"));
             Files.deleteIfExists(directory.path().resolve("tidemark.recovery-points"));
             Files.deleteIfExists(directory.path().resolve("recovery-point-offset-checkpoint"));
-            dirtySegments(directory.path().resolve("log-0"));
+            Path log = directory.path().resolve("log-0");
+            try (DirectoryStream<Path> summaries = Files.newDirectoryStream(log, "*.summary")) {
+                for (Path summary : summaries) {
+                    Files.delete(summary);
+                }
+            }
+            dirtySegments(log);
         }
 
         @TearDown(Level.Invocation)
