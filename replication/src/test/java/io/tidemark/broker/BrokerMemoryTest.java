@@ -11,6 +11,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.TimestampType;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
@@ -103,6 +104,8 @@ class BrokerMemoryTest {
         }
         try (Broker broker = start(16, type);
                 RawClient raw = new RawClient(broker.address())) {
+            // Waits for the leader, because a send that got NOT_LEADER counts as possibly stored.
+            broker.client().consumer().endOffsets(List.of(new TopicPartition("t", 0)));
             // This producer may be rejected once, and then continues in a new epoch.
             long offset = broker.client().producer().send(record()).join().offset();
 
