@@ -33,9 +33,11 @@ final class ClusterRounds implements AutoCloseable {
     /** The loads of a run share this time, because each also warms the cluster for the next. */
     private static final Duration WARMUP_OF_RUN = Duration.ofMinutes(2);
 
-    private static final Duration WARMUP_SHARE_MIN = Duration.ofSeconds(10);
+    private static final Duration WARMUP_SHARE_MIN = Duration.ofSeconds(20);
 
-    /** Kafka's JVMs have much more code to compile, so they get this multiple of each warm-up. */
+    /** The first warm-up compiles most of a cluster's code, and Kafka has much more of it. */
+    private static final Duration FIRST_WARMUP_MAX = Duration.ofSeconds(45);
+
     private static final int KAFKA_WARMUP_FACTOR = 3;
 
     private record Cluster(Build build, ClusterType type) {
@@ -57,10 +59,8 @@ final class ClusterRounds implements AutoCloseable {
     private final long warmupMaxNs;
 
     ClusterRounds(Effort effort, Path target, List<Source.Cluster> all) {
-        long loads = Stream.concat(Stream.of(REQUESTS), all.stream().map(Source.Cluster::load))
-                .distinct()
-                .count();
-        warmupMaxNs = Math.max(WARMUP_SHARE_MIN.toNanos(), WARMUP_OF_RUN.toNanos() / loads);
+        long loads = all.stream().map(Source.Cluster::load).distinct().count();
+        warmupMaxNs = Math.max(WARMUP_SHARE_MIN.toNanos(), WARMUP_OF_RUN.toNanos() / Math.max(1, loads));
         this.effort = effort;
         this.target = target;
     }
@@ -111,7 +111,7 @@ final class ClusterRounds implements AutoCloseable {
                         Double ms = sample(cluster, source.load(), "first").get("ms");
                         samples.add(source, Map.of(FIRST_FAILOVER, Objects.requireNonNull(ms)));
                     } else {
-                        warm(cluster, source.load());
+                        warm(cluster, source.load(), warmupMaxNs);
                         startNs = System.nanoTime();
                     }
                 } catch (IOException e) {
@@ -125,12 +125,12 @@ final class ClusterRounds implements AutoCloseable {
         }
     }
 
-    private void warm(Cluster cluster, Load load) throws IOException {
+    private void warm(Cluster cluster, Load load, long limitNs) throws IOException {
         if (!processes.containsKey(cluster) && !load.equals(REQUESTS)) {
-            warm(cluster, REQUESTS);
+            int factor = cluster.type() == ClusterType.KAFKA ? KAFKA_WARMUP_FACTOR : 1;
+            warm(cluster, REQUESTS, factor * FIRST_WARMUP_MAX.toNanos());
         }
         long startNs = System.nanoTime();
-        long limitNs = warmupMaxNs * (cluster.type() == ClusterType.KAFKA ? KAFKA_WARMUP_FACTOR : 1);
         boolean isWarm;
         do {
             isWarm = Samples.isWarm(sample(cluster, load, "warm-up"));

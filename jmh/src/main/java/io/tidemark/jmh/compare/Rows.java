@@ -26,11 +26,11 @@ final class Rows {
     private String section = "";
 
     private Rows() {
-        // The README quotes the throughput, so it comes when the clusters are warmest.
-        consuming();
-        transactions();
+        // The long loads come first, because they warm the clusters for the short ones.
         sustained();
         throughput();
+        consuming();
+        transactions();
         manyClients();
         recoveringCluster();
         commitLatency();
