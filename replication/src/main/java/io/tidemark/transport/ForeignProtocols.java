@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Set;
 
 /**
- * Recognizes HTTP by the first four bytes of a connection, which are not a valid frame length. Other protocols get no
- * reply: a Kafka client would read text as a size, and allocate that much.
+ * Replies to HTTP, and to TLS at a port without it. The first four bytes of HTTP are not a valid frame length. Other
+ * protocols get no reply: a Kafka client would read text as a size, and allocate that much.
  */
 final class ForeignProtocols {
     static final String NATIVE_PORT = "This is the native port of a Tidemark broker";
@@ -28,13 +28,23 @@ final class ForeignProtocols {
         if (!isOutbound && METHODS.contains(start)) {
             final String body = (framing == Framing.RAW ? KAFKA_PORT : NATIVE_PORT)
                     + ". Its status page is at the address in http.listen (--http).\n";
-            final byte[] reply = ("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: "
-                            + body.length() + "\r\nConnection: close\r\n\r\n" + body)
-                    .getBytes(StandardCharsets.US_ASCII);
-            out.copy(Buffers.wrap(reply), 0, reply.length);
-            out.flush();
+            reply(
+                    out,
+                    "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: " + body.length()
+                            + "\r\nConnection: close\r\n\r\n" + body);
             throw new WireFormatException(
                     "frame length out of range, because the peer sent HTTP; the status page is at http.listen");
         }
+    }
+
+    /** Any reply that is not a TLS record tells a client that retrying is useless. */
+    static void rejectTls(SendBuffer out) {
+        reply(out, "TLS is not enabled\n");
+    }
+
+    private static void reply(SendBuffer out, String text) {
+        final byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
+        out.copy(Buffers.wrap(bytes), 0, bytes.length);
+        out.flush();
     }
 }

@@ -12,7 +12,6 @@ import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.WireFormatException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,9 +37,6 @@ final class NettyConnection implements RawConnection, FrameSink {
         OPEN,
         CLOSED
     }
-
-    /** Any reply that is not a TLS record tells a client that retrying is useless. */
-    private static final String TLS_NOT_ENABLED = "TLS is not enabled\n";
 
     private final NettyTransport transport;
     private final long id;
@@ -138,9 +134,7 @@ final class NettyConnection implements RawConnection, FrameSink {
             channel.pipeline().fireChannelRead(Unpooled.wrappedBuffer(earlier));
         } else {
             transport.report(ConnectionProblem.TLS_NOT_ENABLED, "peer=" + remoteAddress);
-            final byte[] reply = TLS_NOT_ENABLED.getBytes(StandardCharsets.US_ASCII);
-            sendBuffer.copy(Buffers.wrap(reply), 0, reply.length);
-            sendBuffer.flush();
+            ForeignProtocols.rejectTls(sendBuffer);
             close();
         }
     }

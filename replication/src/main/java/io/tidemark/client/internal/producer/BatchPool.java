@@ -3,6 +3,8 @@ package io.tidemark.client.internal.producer;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.metrics.internal.Counter;
+import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.transport.HostMemory;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -139,6 +141,11 @@ final class BatchPool {
     /** Returns the setting that keeps a send waiting. */
     String limitName() {
         return limitedByHost ? "-XX:MaxDirectMemorySize, because the JVM is short of direct memory" : "bufferBytes";
+    }
+
+    void addMetrics(SnapshotBuilder snapshot) {
+        snapshot.add(MetricName.PRODUCER_BUFFER_USED_BYTES, usedBytes());
+        snapshot.add(MetricName.PRODUCER_BUFFER_CAPACITY_BYTES, sizes().bufferBytes());
     }
 
     long usedBytes() {

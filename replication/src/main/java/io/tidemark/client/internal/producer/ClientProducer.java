@@ -26,7 +26,6 @@ import io.tidemark.client.internal.agent.TopicNames;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordHeaders;
 import io.tidemark.log.thread.Headroom;
-import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
@@ -84,7 +83,6 @@ final class ClientProducer implements Producer {
         this.clock = context.clock();
         this.epochClock = context.epochClock();
 
-        final Compressors compressors = owner.compressors();
         this.pool = new BatchPool(
                 new BatchSizes(
                         config.batchBytes(),
@@ -92,14 +90,14 @@ final class ClientProducer implements Producer {
                         config.batchGrowth(),
                         context.connections().batchLimit()),
                 host);
-        this.sender =
-                new Sender(config, pool, context, compressors.source(config.compression()), flushes, this::isFlushed);
+        this.sender = new Sender(
+                config, pool, context, owner.compressors().source(config.compression()), flushes, this::isFlushed);
         this.lone = new LoneSends(config, context, sender);
         this.transactions = sender.transactions();
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
         this.conditional =
-                new ConditionalAppends(config, context, compressors.source(config.compression()), host, lone);
+                new ConditionalAppends(config, context, owner.compressors().source(config.compression()), host, lone);
         this.deferred =
                 new DeferredSends(agent, Math.min(config.bufferBytes(), host.waitingBytesMax()), deliveryTimeoutNs);
     }
@@ -121,8 +119,7 @@ final class ClientProducer implements Producer {
 
     void addMetrics(SnapshotBuilder snapshot) {
         if (ended == null) {
-            snapshot.add(MetricName.PRODUCER_BUFFER_USED_BYTES, pool.usedBytes());
-            snapshot.add(MetricName.PRODUCER_BUFFER_CAPACITY_BYTES, pool.sizes().bufferBytes());
+            pool.addMetrics(snapshot);
         }
     }
 
