@@ -134,7 +134,8 @@ class BackgroundFlushTest {
         final Log log = openWithLateFlushes(store);
         appendLarge(log);
         maintainForASecond(store);
-        disk.failNth(Call.SYNC_DIRECTORY, path -> path.endsWith("orders-0"), 1, new IOException("injected"));
+        // A new directory's sync begins with this file. Windows has no fsync of the directory itself.
+        disk.failNth(Call.FORCE, path -> path.endsWith("partition.metadata"), 1, new IOException("injected"));
         store.maintain();
         assertFalse(log.isFailed(), "a small log needs no fsync");
 

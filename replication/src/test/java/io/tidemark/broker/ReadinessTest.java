@@ -137,7 +137,9 @@ final class ReadinessTest {
 
             Broker restarted = cluster.start(3, config -> config.httpListen(ANY_PORT));
             assertProbes(restarted, "200 RUNNING", "503 CATCHING_UP");
-            Cluster.await("the reason", () -> restarted.health().reason().contains("t-0"));
+            // The reason names any five replicas, and some of the groups' topic are held too.
+            Cluster.await("the reason", () -> restarted.health().reason().matches(".*(t-0|, \\.{3}).*"));
+            cluster.states("t").values().forEach(state -> assertFalse(state.isrIncarnation(3) >= 0));
             areFetchesHeld = false;
             awaitReady(restarted);
 
