@@ -2,6 +2,7 @@
 module io.tidemark.coordination {
     requires org.slf4j;
     requires static transitive org.jspecify;
+    requires static org.jetbrains.annotations;
 
     exports io.tidemark.coordination;
     exports io.tidemark.coordination.local;

@@ -3,6 +3,7 @@ module io.tidemark.log {
     requires transitive org.agrona;
     requires jdk.unsupported;
     requires static transitive org.jspecify;
+    requires static org.jetbrains.annotations;
     requires static com.github.luben.zstd_jni;
     requires static org.lz4.java;
     requires static org.xerial.snappy;

@@ -34,7 +34,7 @@ class ArchitectureTest {
             .resideOutsideOfPackage("io.tidemark.log.codec")
             .should()
             .onlyDependOnClassesThat()
-            .resideInAnyPackage("io.tidemark.log..", "java..", "org.agrona..", "org.jspecify..");
+            .resideInAnyPackage("io.tidemark.log..", "java..", "org.agrona..", "org.jetbrains..", "org.jspecify..");
 
     @ArchTest
     static final ArchRule CODECS_KNOW_THEIR_LIBRARIES = classes()
@@ -49,6 +49,7 @@ class ArchitectureTest {
                     "io.tidemark.log.memory",
                     "java..",
                     "org.agrona..",
+                    "org.jetbrains..",
                     "org.jspecify..",
                     "org.xerial.snappy",
                     "net.jpountz.lz4",
@@ -69,6 +70,7 @@ class ArchitectureTest {
                     "java.util.zip",
                     "java.nio",
                     "org.agrona",
+                    "org.jetbrains..",
                     "org.jspecify..");
 
     /** No clock, thread, file, socket or logger. {@code System} includes {@code System.Logger}. */
@@ -116,6 +118,7 @@ class ArchitectureTest {
                     "io.tidemark.log.thread",
                     "java..",
                     "org.agrona..",
+                    "org.jetbrains..",
                     "org.jspecify..");
 
     /** The fakes are compiled with the library, but are not in its jar. */

@@ -8,7 +8,9 @@
  *
  * <p>Internal: not part of the API.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.conductor;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

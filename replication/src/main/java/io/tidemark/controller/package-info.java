@@ -5,7 +5,9 @@
  * or thread, and send their output to {@link io.tidemark.controller.ControllerDecisions}. The conductor agent owns all
  * mutable state.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.controller;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

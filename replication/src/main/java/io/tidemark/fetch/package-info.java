@@ -5,7 +5,9 @@
  * serves consumers. On a follower, {@link io.tidemark.fetch.FollowerFetcher} passes results to a {@link
  * io.tidemark.fetch.ReplicaSink}. The lane's thread owns all state.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.fetch;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -4,7 +4,9 @@
  * <p>Start with {@link io.tidemark.image.ClusterImage}. The conductor builds an image and publishes it, and any thread
  * may read it.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.image;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -4,7 +4,9 @@
  * <p>Start with {@link io.tidemark.move.LiveMove}. Nothing here blocks or reads a clock, so commands, brokers and the
  * simulator run the same code.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.move;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -6,7 +6,9 @@
  * These classes use no file, socket, clock or thread; they take the time as an argument and report decisions through an
  * interface. They are owned by a lane and are not thread-safe.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.partition;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -16,7 +16,9 @@
  *
  * <p>Internal: not part of the API.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.pipeline;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

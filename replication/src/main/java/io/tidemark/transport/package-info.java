@@ -5,7 +5,9 @@
  * implementation. A transport belongs to the thread that opened it, runs only while that thread polls or parks, and
  * calls handlers on it. Other threads may only wake it.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.transport;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

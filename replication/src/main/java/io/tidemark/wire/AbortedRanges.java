@@ -6,11 +6,13 @@ import io.tidemark.wire.sbe.ConsumeReplyEncoder;
 import java.util.Comparator;
 import java.util.stream.IntStream;
 import org.agrona.MutableDirectBuffer;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The ranges of offsets in a consume reply in which a producer's transactional batches are aborted, in the order of
  * their first offsets. Not thread-safe.
  */
+@ApiStatus.Internal
 public final class AbortedRanges {
     private static final int FIRST_OFFSET = Long.BYTES;
     private static final int END_OFFSET = 2 * Long.BYTES;

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutMs the controller's time limit
  * @param topic empty unless the operation applies to exactly one topic
  */
+@ApiStatus.Internal
 public record AdminCommand(
         short operation, int timeoutMs, String topic, Map<String, String> settings, List<Target> targets) {
     /**

@@ -1,8 +1,10 @@
 package io.tidemark.wire;
 
 import java.util.Optional;
+import org.jetbrains.annotations.ApiStatus;
 
 /** The operation of an {@link AdminCommand}. Codes never change their meaning. */
+@ApiStatus.Internal
 public enum AdminOperation {
     CREATE_TOPIC(1),
     ADD_PARTITIONS(2),

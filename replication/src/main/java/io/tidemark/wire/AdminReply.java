@@ -5,6 +5,7 @@ import io.tidemark.wire.sbe.AdminReplyEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The immutable content of an AdminReply.
@@ -14,6 +15,7 @@ import java.util.UUID;
  * @param results the outcome per partition, for operations on partitions
  * @param message the error details, or empty
  */
+@ApiStatus.Internal
 public record AdminReply(ErrorCode code, UUID topicId, List<Result> results, String message) {
     public static final UUID NO_TOPIC = new UUID(0, 0);
 

@@ -1,6 +1,9 @@
 package io.tidemark.wire;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /** Keys of the settings in an {@link AdminCommand}. They never change their meaning. */
+@ApiStatus.Internal
 public final class AdminSettings {
     /** The total partition count. */
     public static final String PARTITIONS = "partitions";

@@ -1,12 +1,14 @@
 package io.tidemark.wire;
 
 import java.util.OptionalLong;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The largest batch that a topic accepts.
  *
  * @param isOfTopic whether the topic sets it; otherwise the broker does
  */
+@ApiStatus.Internal
 public record BatchSizeLimit(int bytes, boolean isOfTopic) {
     /** The highest limit, which leaves room for the headers of a frame. */
     public static final int HIGHEST_BYTES = 15 << 20;

@@ -2,6 +2,7 @@ package io.tidemark.wire;
 
 import java.nio.ByteOrder;
 import org.agrona.DirectBuffer;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Layout of a frame, the unit of the stream between two processes.
@@ -22,6 +23,7 @@ import org.agrona.DirectBuffer;
  *
  * Both lengths are little-endian. The payload is frameLength − 4 − headerLength bytes, maybe none.
  */
+@ApiStatus.Internal
 public final class FrameDescriptor {
     /** Byte order of the lengths and of all message headers. */
     public static final ByteOrder BYTE_ORDER = ByteOrder.LITTLE_ENDIAN;

@@ -9,9 +9,11 @@ import io.tidemark.wire.sbe.GroupRequestEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Converts group requests and replies to and from their messages. Strings and bytes are read in schema order. */
+@ApiStatus.Internal
 public final class GroupCodec {
     /** The most elements that a list in a message can have. */
     public static final int ELEMENTS_MAX = 65_534;

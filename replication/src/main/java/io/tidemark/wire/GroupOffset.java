@@ -1,6 +1,7 @@
 package io.tidemark.wire;
 
 import java.util.UUID;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * A group's position in a partition. The topic id identifies the topic, so a reader must ignore an offset whose id is
@@ -10,6 +11,7 @@ import java.util.UUID;
  * @param leaderEpoch the epoch of the last batch read, or -1
  * @param safeBelow the reader needs no tombstone below this offset; {@link #UNCHECKED} if it starts at the offset
  */
+@ApiStatus.Internal
 public record GroupOffset(
         String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata, long safeBelow) {
     /** The {@code safeBelow} of a reset, and of a commit by a client that does not check for missed tombstones. */

@@ -1,12 +1,14 @@
 package io.tidemark.wire;
 
 import java.util.List;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The reply to a {@link GroupRequest}. Parts that the operation does not return are empty.
  *
  * @param coordinator the group's coordinator if known, or with NOT_COORDINATOR the place to ask next
  */
+@ApiStatus.Internal
 public record GroupReply(
         ErrorCode code,
         String message,

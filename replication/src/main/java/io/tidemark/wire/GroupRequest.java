@@ -1,8 +1,10 @@
 package io.tidemark.wire;
 
 import java.util.List;
+import org.jetbrains.annotations.ApiStatus;
 
 /** A request to a group coordinator, with the semantics of Kafka's classic protocol. An absent string is empty. */
+@ApiStatus.Internal
 public sealed interface GroupRequest
         permits GroupRequest.Find,
                 GroupRequest.Join,

@@ -1,11 +1,13 @@
 package io.tidemark.wire;
 
 import java.util.UUID;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The internal topic that stores consumer groups. It is recognized by its id, because release 0.1 let users
  * create topics of any name.
  */
+@ApiStatus.Internal
 public final class GroupsTopic {
     /** The topic's name. It gets a numeric suffix if a user topic has this name. */
     public static final String NAME = "__groups";

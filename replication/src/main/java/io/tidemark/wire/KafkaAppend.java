@@ -1,5 +1,7 @@
 package io.tidemark.wire;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /**
  * What the Kafka port puts into the leader epoch of a ProduceRequest. Both values match any epoch.
  *
@@ -7,6 +9,7 @@ package io.tidemark.wire;
  * continue with its sequence numbers. It must do so at the oldest unacknowledged batch, or a later one would overtake
  * that.
  */
+@ApiStatus.Internal
 public final class KafkaAppend {
     /** The producer may have an earlier batch that is not stored. */
     public static final int ANY_BATCH = -2;

@@ -7,11 +7,13 @@ import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import java.util.SplittableRandom;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Rewrites messages as a later schema version might, with random bytes after each block and at the end. The simulator
  * uses it to test forward compatibility.
  */
+@ApiStatus.Internal
 public final class LaterVersion {
     private static final int MORE_BYTES_MAX = 9;
 

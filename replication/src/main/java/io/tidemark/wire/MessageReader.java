@@ -36,6 +36,7 @@ import io.tidemark.wire.sbe.UpdateStatesRequestDecoder;
 import io.tidemark.wire.sbe.WitnessReplyDecoder;
 import io.tidemark.wire.sbe.WitnessRequestDecoder;
 import org.agrona.DirectBuffer;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Validates a message against its frame's bounds and then wraps the generated decoder, so that no input can cause a
@@ -45,6 +46,7 @@ import org.agrona.DirectBuffer;
  * WireFormatException} if it is malformed. The returned decoder is valid until the next call of the same method, as
  * long as the buffer is. Allocation-free; not thread-safe.
  */
+@ApiStatus.Internal
 public final class MessageReader {
     private final MessageHeaderDecoder messageHeader = new MessageHeaderDecoder();
     private final HelloDecoder hello = new HelloDecoder();

@@ -38,6 +38,7 @@ import io.tidemark.wire.sbe.WitnessReplyEncoder;
 import io.tidemark.wire.sbe.WitnessRequestEncoder;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.sbe.MessageEncoderFlyweight;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Encodes messages into a reusable, growing buffer.
@@ -46,6 +47,7 @@ import org.agrona.sbe.MessageEncoderFlyweight;
  * variable-length data in schema order. Then send the first {@link #length()} bytes of {@link #buffer()}. The next
  * message overwrites them. Allocation-free in steady state; not thread-safe.
  */
+@ApiStatus.Internal
 public final class MessageWriter {
     private final MutableDirectBuffer buffer = Buffers.expandable(512);
     private final MessageHeaderEncoder messageHeader = new MessageHeaderEncoder();

@@ -1,5 +1,7 @@
 package io.tidemark.wire;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /**
  * Maps partitions to a broker's lanes. Leaders, followers and clients compute this independently, so it is part of the
  * protocol.
@@ -7,6 +9,7 @@ package io.tidemark.wire;
  * <p>Each group of {@code lanes} consecutive partitions covers all lanes, rotated by a hash of the group. A fixed order
  * would concentrate a broker's leaderships on one lane when the broker and lane counts have a common divisor.
  */
+@ApiStatus.Internal
 public final class PartitionLanes {
     public static final int LANES_MAX = 64;
 

@@ -5,12 +5,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.DirectBuffer;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * A record that caused its batch to be rejected. A list of them is the payload of the produce reply.
  *
  * @param index the record's position in the batch, from 0
  */
+@ApiStatus.Internal
 public record RecordError(int index, String message) {
     /** The schema version from which a peer gets the list. */
     public static final int SINCE_VERSION = 3;

@@ -8,8 +8,10 @@ import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import io.tidemark.wire.sbe.WitnessReplyDecoder;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
+import org.jetbrains.annotations.ApiStatus;
 
 /** Adapts the top-level error code of an encoded reply to an older peer. */
+@ApiStatus.Internal
 public final class ReplyCodes {
     private ReplyCodes() {}
 

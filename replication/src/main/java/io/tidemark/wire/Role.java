@@ -1,6 +1,9 @@
 package io.tidemark.wire;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /** The role that the connecting side declares in its Hello. */
+@ApiStatus.Internal
 public enum Role {
     /** Produces, consumes and administers. */
     CLIENT(0),

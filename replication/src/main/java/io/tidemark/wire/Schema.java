@@ -4,8 +4,10 @@ import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jetbrains.annotations.ApiStatus;
 
 /** The message layouts of every schema version. A test compares them with {@code tidemark-wire.xml}. */
+@ApiStatus.Internal
 public final class Schema {
     /** The version that this process writes. A broker of version 2 knows {@code cleanup.policy=none}. */
     public static final int VERSION = MessageHeaderDecoder.SCHEMA_VERSION;

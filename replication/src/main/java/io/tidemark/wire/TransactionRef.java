@@ -2,12 +2,14 @@ package io.tidemark.wire;
 
 import io.tidemark.wire.sbe.MarkerRequestEncoder;
 import java.util.UUID;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Names one transaction of a producer.
  *
  * @param number counts the transactions of the producer id from 1; {@link #ANY} from a Kafka client, which has none
  */
+@ApiStatus.Internal
 public record TransactionRef(long producerId, short epoch, int number) {
     public static final int ANY = -1;
     public static final TransactionRef NONE = new TransactionRef(-1, (short) -1, ANY);

@@ -1,8 +1,10 @@
 package io.tidemark.wire;
 
 import java.util.List;
+import org.jetbrains.annotations.ApiStatus;
 
 /** A request to the coordinator of a transactional id, which leads that id's partition of the groups topic. */
+@ApiStatus.Internal
 public sealed interface TransactionRequest extends GroupRequest {
     int SINCE_VERSION = 3;
     int ID_LENGTH_MAX = 1024;

@@ -1,9 +1,12 @@
 package io.tidemark.wire;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /**
  * Thrown when a received message has an invalid length, count, type or version. Framing can no longer be trusted, so
  * the connection is closed; nothing else is affected.
  */
+@ApiStatus.Internal
 public final class WireFormatException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

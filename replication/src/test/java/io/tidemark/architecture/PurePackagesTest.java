@@ -50,6 +50,7 @@ class PurePackagesTest {
                     "java.util.regex",
                     "java.util.stream",
                     "org.agrona.collections",
+                    "org.jetbrains.annotations",
                     "org.jspecify.annotations",
                     "io.tidemark.partition..",
                     "io.tidemark.controller..",

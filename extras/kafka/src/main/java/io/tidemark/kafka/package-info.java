@@ -17,7 +17,9 @@
  * io.tidemark.kafka.call.ApiHandler} in {@code records}, {@code coordinator} or {@code admin}, according to the
  * request's subject. Then add the handler to {@code ApiRegistry} with its versions, which also advertises it.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.kafka;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

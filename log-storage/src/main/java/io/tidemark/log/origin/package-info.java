@@ -5,7 +5,9 @@
  *
  * <p>Internal: not part of the API.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.log.origin;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

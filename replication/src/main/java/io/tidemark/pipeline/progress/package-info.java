@@ -7,7 +7,9 @@
  *
  * <p>Internal: not part of the API.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.pipeline.progress;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -6,7 +6,9 @@
  *
  * <p>Internal: not part of the API.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.pipeline.state;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -5,7 +5,9 @@
  * one request with its retries. Producers and consumers are known here only as a {@code ClientTask}. The offset and
  * group requests that both consumers and the admin client make are in this package too.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.tidemark.client.internal.agent;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;
