@@ -1,5 +1,7 @@
 package io.tidemark.log;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /**
  * For brokers: the oldest records that a replica lacks only because of a broker's size limit. Other replicas may still
  * have them.
@@ -8,5 +10,7 @@ package io.tidemark.log;
  * @param toOffset the replica's log start
  * @param lastEpoch the leader epoch of the last evicted record, or -1 if it is unknown
  * @param limitBytes the size limit for which that record was evicted
+ * @hidden
  */
+@ApiStatus.Internal
 public record Eviction(long fromOffset, long toOffset, int lastEpoch, long limitBytes) {}

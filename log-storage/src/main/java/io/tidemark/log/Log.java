@@ -1036,7 +1036,11 @@ public final class Log implements AutoCloseable {
         return producers;
     }
 
-    /** For brokers: returns the ages and evictions that replicas exchange. */
+    /**
+     * For brokers: returns the ages and evictions that replicas exchange.
+     *
+     * @hidden
+     */
     public ReplicaRetention replicaRetention() {
         return replicaRetention;
     }

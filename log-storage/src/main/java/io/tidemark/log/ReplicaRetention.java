@@ -11,6 +11,7 @@ import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.write.ActiveSegment;
 import java.io.IOException;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * application does not need this class.
  *
  * <p><b>Threading.</b> For the owner thread.
+ *
+ * @hidden
  */
+@ApiStatus.Internal
 public final class ReplicaRetention {
     private final LogContext context;
     private final LogStatus status;

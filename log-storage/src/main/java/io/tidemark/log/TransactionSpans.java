@@ -9,7 +9,10 @@ import java.util.function.IntPredicate;
  * itself, so any may be left out. Spans are numbered from 0 in the order of their first offsets.
  *
  * <p>Not thread-safe, except that other threads may {@link #copy} a table to which nothing is added any more.
+ *
+ * @deprecated meant for Tidemark's own code; use a consumer with {@code IsolationLevel.READ_COMMITTED}
  */
+@Deprecated(since = "0.6")
 public final class TransactionSpans {
     /** The number of no span. */
     public static final int NONE = -1;

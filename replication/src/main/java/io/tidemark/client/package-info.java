@@ -1,9 +1,9 @@
 /**
- * The producer, consumer and admin API.
+ * Start with {@link Client}, which creates a {@link Producer}, a {@link Consumer} or a {@link Listener}, and has an
+ * {@link Admin} for topics. A producer sends {@link ProducerRecord}s, and a consumer returns {@link ConsumedRecord}s.
  *
- * <p>Start with {@link io.tidemark.client.Client#connect(String)}. Each client has one thread for all its connections.
- * {@link io.tidemark.client.Producer} and {@link io.tidemark.client.Admin} are thread-safe; a {@link
- * io.tidemark.client.Consumer} must be used by one thread at a time.
+ * <p>Each client has one thread for all its connections. {@code Producer} and {@code Admin} are thread-safe; a
+ * {@code Consumer} must be used by one thread at a time.
  */
 @NullMarked
 package io.tidemark.client;

@@ -1,4 +1,4 @@
-/** Snapshots of the metrics of brokers and clients. */
+/** Start with {@link Metric}, a snapshot of one metric of a broker or a client. */
 @NullMarked
 package io.tidemark.metrics;
 

@@ -1,6 +1,6 @@
 /**
- * Moves, exports, imports and rebuilds the metadata of a cluster. Start with
- * {@link io.tidemark.migration.MetadataStore}. All calls block and run outside any broker.
+ * Start with {@link MetadataStore} to move, export, import or rebuild the metadata of a cluster. All calls block and
+ * run outside any broker.
  */
 @NullMarked
 package io.tidemark.migration;

@@ -1,6 +1,8 @@
 /**
- * The wire protocol: frame layout, error codes, and the messages that SBE generates from {@code tidemark-wire.xml}.
- * Internal: not part of the API. The one exception is {@link io.tidemark.wire.ErrorCode}.
+ * {@link ErrorCode} says why a request failed, and is the only API type in this package.
+ *
+ * <p>The rest is the wire protocol: the frame layout, and the messages that SBE generates from
+ * {@code tidemark-wire.xml}.
  *
  * <p>{@code MessageWriter} encodes into a reusable buffer, and {@code MessageReader} validates a message before it is
  * decoded. This package starts no threads and does no I/O.

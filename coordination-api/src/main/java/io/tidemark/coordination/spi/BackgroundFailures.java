@@ -3,7 +3,12 @@ package io.tidemark.coordination.spi;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs failures of work that has no caller to throw to, such as a timer task or the last stage of a future. */
+/**
+ * Logs failures of work that has no caller to throw to, such as a timer task or the last stage of a future.
+ *
+ * @deprecated meant for Tidemark's own code; use a logger of your own
+ */
+@Deprecated(since = "0.6")
 public final class BackgroundFailures {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundFailures.class);
 

@@ -24,7 +24,10 @@ import java.util.Set;
  *
  * <p>On macOS only a channel's {@code force} issues {@code F_FULLFSYNC}. {@code FileDescriptor.sync} and the open
  * option {@code SYNC} leave the data in the drive's cache.
+ *
+ * @deprecated meant for Tidemark's own code; use {@code FileChannel.force} and {@code Files.move}
  */
+@Deprecated(since = "0.6")
 public final class DurableFiles {
     /** Whether this JVM runs on Windows. */
     public static final boolean IS_WINDOWS = File.separatorChar == '\\';

@@ -10,7 +10,10 @@ import java.util.regex.Pattern;
 /**
  * Converts between {@code local:} URIs and directories. On Windows, {@code local:C:\data} and {@code
  * local:\\server\share} are accepted as typed, and stand for {@code local:/C:/data} and {@code local:////server/share}.
+ *
+ * @deprecated meant for Tidemark's own code; use {@code LocalStore} to open a directory
  */
+@Deprecated(since = "0.6")
 public final class LocalUri {
     private static final String PREFIX = "local:";
 

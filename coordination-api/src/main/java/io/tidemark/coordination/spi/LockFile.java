@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * a guard: a shared lock on one byte of its directory. The JDK rejects overlapping locks by inode for the whole JVM,
  * whatever the path or class loader. log-storage, which does not depend on this module, has a copy that must choose the
  * same byte.
+ *
+ * @deprecated meant for Tidemark's own code; use {@code FileChannel.tryLock}
  */
+@Deprecated(since = "0.6")
 public final class LockFile implements Closeable {
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;

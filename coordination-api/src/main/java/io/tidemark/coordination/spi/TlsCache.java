@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
  * Parses each file of a {@link TlsConfig} once per change, because opening a key store costs more than a handshake.
  * Changes are detected by contents, so it does not matter how a file is replaced. While a file is unusable, as in the
  * middle of a renewal, its last usable contents stay in use. Thread-safe.
+ *
+ * @deprecated meant for Tidemark's own code; use {@link TlsMaterial#read}
  */
+@Deprecated(since = "0.6")
 public final class TlsCache {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCache.class);
 

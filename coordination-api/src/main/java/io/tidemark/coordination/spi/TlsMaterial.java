@@ -24,7 +24,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and certificates loaded from a {@link TlsConfig}. A back end gets them from a {@link TlsCache} for each
+ * The keys and certificates loaded from a {@link TlsConfig}. A back end reads them again for each
  * connection, to pick up renewed certificates. Errors never quote file contents. Immutable.
  */
 public final class TlsMaterial {

@@ -12,7 +12,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Parses a path in a setting or an option. A leading {@code ~} is the home directory, and other shell syntax is
  * rejected. A name that exists is taken literally, because it may hold data.
+ *
+ * @deprecated meant for Tidemark's own code; use {@link java.nio.file.Path#of}
  */
+@Deprecated(since = "0.6")
 public final class TypedPath {
     static final boolean IS_WINDOWS = File.separatorChar == '\\';
 

@@ -11,7 +11,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Properties;
 
-/** Decodes text files as editors save them: UTF-8 or UTF-16, with or without a byte order mark. */
+/**
+ * Decodes text files as editors save them: UTF-8 or UTF-16, with or without a byte order mark.
+ *
+ * @deprecated meant for Tidemark's own code; use {@link java.nio.file.Files#readString}
+ */
+@Deprecated(since = "0.6")
 public final class TypedText {
     private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final String REPLACEMENT = "\uFFFD";

@@ -4,7 +4,12 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Bounded waits that an interrupt does not shorten, so that an interrupted {@code close} still releases everything. */
+/**
+ * Bounded waits that an interrupt does not shorten, so that an interrupted {@code close} still releases everything.
+ *
+ * @deprecated meant for Tidemark's own code; use the timed waits of {@code java.util.concurrent}
+ */
+@Deprecated(since = "0.6")
 public final class Uninterruptibly {
     private Uninterruptibly() {}
 

@@ -1,6 +1,6 @@
 /**
- * The etcd back end, built on jetcd's generated gRPC stubs. {@link
- * io.tidemark.coordination.etcd.EtcdCoordinationProvider} handles the scheme {@code etcd}.
+ * {@link EtcdCoordinationProvider} is the etcd back end, built on jetcd's generated gRPC stubs. A program needs only a
+ * URI with the scheme {@code etcd}.
  *
  * <p>One loop thread per client owns all state. The network thread only passes replies to it, and user callbacks run on
  * the callback executor. A client uses one member at a time and fails over when that member is unreachable or has no

@@ -1,6 +1,6 @@
 /**
- * The Apache ZooKeeper back end. {@link io.tidemark.coordination.zk.ZkCoordinationProvider} handles the scheme {@code
- * zk}.
+ * {@link ZkCoordinationProvider} is the Apache ZooKeeper back end. A program needs only a URI with the scheme
+ * {@code zk}.
  *
  * <p>One loop thread per client owns all state. ZooKeeper's threads only pass events to it, and user callbacks run on
  * the callback executor. Each session has its own connection; everything else shares one. Entries are nodes with data.

@@ -1,4 +1,4 @@
-/** A JUnit 5 extension that runs brokers inside the test's JVM. */
+/** Start with {@link TidemarkCluster}, a JUnit 5 extension that runs brokers inside the test's JVM. */
 @NullMarked
 package io.tidemark.junit;
 

@@ -1,4 +1,4 @@
-/** A Micrometer binder for brokers and clients. */
+/** Start with {@link TidemarkMetrics}, a Micrometer binder for brokers and clients. */
 @NullMarked
 package io.tidemark.micrometer;
 

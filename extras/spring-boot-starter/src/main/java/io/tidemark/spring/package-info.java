@@ -1,5 +1,6 @@
 /**
- * Auto-configuration for Spring Boot 3 and 4. The public types, the properties and the bean names are API.
+ * Start with {@link TidemarkTemplate} to send and {@link TidemarkListener} to receive. The rest is auto-configuration
+ * for Spring Boot 3 and 4. The public types, the properties and the bean names are API.
  *
  * <p><b>Properties.</b> Separators and letter case do not matter, and Kafka's alternative names for broker keys are not
  * accepted. The starter reads the same property sources as Spring's binder. For example, after

@@ -1,4 +1,6 @@
-/** Replicated state for an application. Start with {@link io.tidemark.statemachine.Replicated}. */
+/**
+ * Start with {@link StateMachine}, which an application implements, and {@link Replicated}, which replicates its state.
+ */
 @NullMarked
 package io.tidemark.statemachine;
 

@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
  * a first open or a restore takes about 15 s at a provider that allows one write a second to a key. An upload above
  * 1 MiB gets three attempts. If no connection can be made to a store that has not replied yet, its address may be
  * wrong, and the attempts end after 2.5 s.
+ *
+ * @deprecated meant for Tidemark's own code; give the log the plain {@link ObjectStore}
  */
+@Deprecated(since = "0.6")
 public final class RetryingObjectStore implements ObjectStore {
     private static final int FEW_ATTEMPTS = 3;
     private static final long BRIEF_NS = MILLISECONDS.toNanos(2_500);

@@ -1,6 +1,6 @@
 /**
- * The PostgreSQL back end. A URI such as {@code postgresql://host1,host2/database/cluster} selects it, and {@link
- * io.tidemark.coordination.postgres.PostgresCoordination} opens it on a {@code DataSource}.
+ * {@link PostgresCoordination} opens the PostgreSQL back end on a {@code DataSource}. Other programs need only a URI
+ * such as {@code postgresql://host1,host2/database/cluster}.
  */
 @NullMarked
 package io.tidemark.coordination.postgres;

@@ -1,4 +1,4 @@
-/** An object store in Amazon S3 or a compatible server. */
+/** Start with {@link S3ObjectStore}, an object store in Amazon S3 or a compatible server. */
 @NullMarked
 package io.tidemark.remote.s3;
 
