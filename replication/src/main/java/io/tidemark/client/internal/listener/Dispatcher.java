@@ -60,7 +60,7 @@ final class Dispatcher implements ConsumerRebalanceListener {
         this.settings = settings;
         this.clock = owner.clock();
         this.report = report;
-        this.outputs = new Outputs(owner.client());
+        this.outputs = new Outputs(owner.client()::producer);
         final DeadLetterTopic deadLetters = new DeadLetterTopic(owner.client().admin(), settings);
         this.commits = new Commits(report, clock.nanoTime());
         this.backlogs = new Backlogs(

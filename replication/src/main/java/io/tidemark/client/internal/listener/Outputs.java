@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.listener;
 
-import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.GroupPositions;
 import io.tidemark.client.Producer;
@@ -18,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The producers with which a listener sends dead letters and the records of its handler. Thread-safe. */
@@ -37,7 +37,7 @@ final class Outputs implements AutoCloseable {
         }
     }
 
-    private final Client client;
+    private final Function<ProducerConfig, Producer> newProducer;
 
     // Guarded by this.
     private final ArrayDeque<Producer> idle = new SafeDeque<>();
@@ -46,8 +46,8 @@ final class Outputs implements AutoCloseable {
     private int opened;
     private boolean isClosed;
 
-    Outputs(Client client) {
-        this.client = client;
+    Outputs(Function<ProducerConfig, Producer> newProducer) {
+        this.newProducer = newProducer;
     }
 
     /** Returns whether a send failed because of the record itself, so that a retry would send the same in vain. */
@@ -79,7 +79,7 @@ final class Outputs implements AutoCloseable {
         if (isClosed) {
             throw new ClientClosedException("the listener is closed");
         }
-        final Producer producer = client.producer(config.bufferBytes(BUFFER_BYTES)
+        final Producer producer = newProducer.apply(config.bufferBytes(BUFFER_BYTES)
                 .blockTimeout(TIMEOUT)
                 .deliveryTimeout(TIMEOUT)
                 .build());
