@@ -56,6 +56,9 @@ public final class BrokerConnection implements ConnectionHandler {
 
     private record Waiting(ReplyHandler handler, long overdueAtNs, long deadlineNs) {}
 
+    /** What the last successful handshake has told of the broker. */
+    private record Peer(int id, long incarnation, int version, int batchBytesMax, boolean isEmbedded) {}
+
     private final HostPort address;
     private final int lane;
     private final Transport transport;
@@ -78,13 +81,8 @@ public final class BrokerConnection implements ConnectionHandler {
 
     private int failedAuthentications;
     private @Nullable MetadataSnapshot routeCheckedIn;
-    private int peerId = -1;
-    private long peerIncarnation;
-    private int peerVersion;
-    private int batchBytesMax;
-    private boolean isEmbedded;
+    private Peer peer = new Peer(-1, 0, 0, 0, false);
     private boolean hasOtherAddress;
-    private boolean paused;
     private boolean dirty;
     private boolean silent;
     private String lastFailure = "no reply to the connection attempt or the handshake yet";
@@ -117,7 +115,7 @@ public final class BrokerConnection implements ConnectionHandler {
     /** Returns whether requests can be sent. Starts connecting if idle and the backoff has elapsed. */
     public boolean readyOrConnect(long now) {
         nowNs = now;
-        if (state == State.IDLE && (!paused || Deadlines.passed(now, retryAtNs))) {
+        if (state == State.IDLE && (!hasFailed() || Deadlines.passed(now, retryAtNs))) {
             failRequests();
             connection = transport.connect(address.host(), address.port(), connectTimeoutNs, this);
             state = State.CONNECTING;
@@ -166,22 +164,23 @@ public final class BrokerConnection implements ConnectionHandler {
 
     /** Whether the last attempt to connect, or the last connection, failed. */
     public boolean hasFailed() {
-        return paused;
+        // Each failure doubles the pause, and only a handshake resets it.
+        return pauseNs > PAUSE_MIN_NS;
     }
 
     /** Returns the peer's schema version, which is known after the handshake. */
     public int peerVersion() {
-        return peerVersion;
+        return peer.version;
     }
 
     /** Returns the size above which this broker is certain to reject a batch. Known after the handshake. */
     public int batchBytesMax() {
-        return batchBytesMax;
+        return peer.batchBytesMax;
     }
 
     /** Returns the peer's broker id if a handshake has found it in this process, and otherwise -1. */
     int embeddedBroker() {
-        return isEmbedded ? peerId : -1;
+        return peer.isEmbedded ? peer.id : -1;
     }
 
     int lane() {
@@ -330,7 +329,7 @@ public final class BrokerConnection implements ConnectionHandler {
      */
     void dropIfReplaced(MetadataSnapshot view) {
         for (BrokerDescription broker : view.cluster().brokers()) {
-            if (broker.id() == peerId && broker.incarnation() > peerIncarnation) {
+            if (broker.id() == peer.id && broker.incarnation() > peer.incarnation) {
                 drop("no reply, and the broker has a new incarnation");
                 return;
             }
@@ -360,10 +359,10 @@ public final class BrokerConnection implements ConnectionHandler {
         routeCheckedIn = view;
         // Metadata that lacks the peer's incarnation is too old to tell, and this connection may be needed to renew it.
         if (view.addresses().contains(address)
-                && view.isElsewhere(peerId, address)
+                && view.isElsewhere(peer.id, address)
                 && view.cluster().brokers().stream()
-                        .anyMatch(broker -> broker.id() == peerId && broker.incarnation() == peerIncarnation)) {
-            reject("the address leads to another broker: brokerId=" + peerId + "; check DNS and advertised.host");
+                        .anyMatch(broker -> broker.id() == peer.id && broker.incarnation() == peer.incarnation)) {
+            reject("the address leads to another broker: brokerId=" + peer.id + "; check DNS and advertised.host");
             // Each handshake succeeds, and so resets the usual backoff.
             retryAtNs = Deadlines.after(nowNs, OVERDUE_NS);
         }
@@ -397,7 +396,6 @@ public final class BrokerConnection implements ConnectionHandler {
         silent = false;
         dirty = false;
         lastFailure = reason;
-        paused = true;
         hasOtherAddress = false;
         retryAtNs = Deadlines.after(nowNs, pauseNs);
         pauseNs = Math.min(PAUSE_MAX_NS, 2 * pauseNs);
@@ -501,15 +499,13 @@ public final class BrokerConnection implements ConnectionHandler {
             return;
         }
         cluster.onPrincipal(reply.message());
-        peerId = reply.brokerId();
-        isEmbedded = connection != null && connection.isInProcess();
-        peerIncarnation = reply.incarnation();
-        peerVersion = reply.actingVersion();
         final boolean hasLimit = reply.batchBytesMax() > 0;
-        batchBytesMax = hasLimit ? Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES) : BatchLimit.HIGHEST_BYTES;
-        batchLimit.report(reply.brokerId(), hasLimit ? batchBytesMax : 0);
+        final int bytesMax =
+                hasLimit ? Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES) : BatchLimit.HIGHEST_BYTES;
+        final boolean isEmbedded = connection != null && connection.isInProcess();
+        peer = new Peer(reply.brokerId(), reply.incarnation(), reply.actingVersion(), bytesMax, isEmbedded);
+        batchLimit.report(reply.brokerId(), hasLimit ? bytesMax : 0);
         state = State.READY;
-        paused = false;
         rejections = 0;
         failedAuthentications = 0;
         routeCheckedIn = null;

@@ -117,10 +117,6 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private volatile @Nullable ClientClosedException ended;
     private volatile boolean stopping;
     private boolean interruptLogged;
-
-    /** The application's threads may send for an embedded client without waking it, so it never skips a tick. */
-    private boolean isEmbedded;
-
     private boolean hasJustParked;
     private boolean wasInterrupted;
     private @Nullable Runnable running;
@@ -172,7 +168,6 @@ public final class ClientAgent implements Agent, IdleStrategy {
     public void onStart() {
         thread = Thread.currentThread();
         transport = transports.open(roleName());
-        isEmbedded = transport instanceof LocalTransport;
         if (transport instanceof LocalTransport local
                 && Deadlines.durationNs(config.requestTimeout()) >= LENDING_TIMEOUT_MIN_NS) {
             transport = new LendingTransport(local);
@@ -266,6 +261,8 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private long quietNs(Context current, long nowNs) {
         final long callsNs =
                 topicWaits.isEmpty() || current.metadata.unansweredNs(nowNs) > 0 ? current.calls.quietNs(nowNs) : 0;
+        // The application's threads may send for an embedded client without waking it, so it never skips a tick.
+        final boolean isEmbedded = transport instanceof LendingTransport || transport instanceof LocalTransport;
         final long checksNs =
                 isEmbedded ? 0 : Math.min(current.metadata.quietNs(nowNs), current.connections.quietNs(nowNs));
         return Math.min(Math.max(PARK_BUSY_NS, callsNs), Math.max(ClientTask.TICK_NS, checksNs));
