@@ -225,13 +225,12 @@ final class Assignment {
         final int generation = partition.newGeneration();
         // First, because it allocates. Without the command, every later chunk would be stale.
         agent.execute(() -> {
-            partition.fetchFrom(generation, offset);
-            partition.fetchAfter(before);
+            partition.fetch.restart(generation, offset, before);
             if (resetsCheck) {
-                partition.fetchTombstones().reset(GroupOffset.UNCHECKED);
+                partition.fetch.tombstones.reset(GroupOffset.UNCHECKED);
             }
             if (setsTopic) {
-                partition.fetchTopicId(topicId);
+                partition.fetch.topicId(topicId);
             }
         });
         partition.seek(offset, generation);

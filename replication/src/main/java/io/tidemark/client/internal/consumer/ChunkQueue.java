@@ -29,7 +29,7 @@ final class ChunkQueue implements Iterable<FetchedChunk> {
         boolean added = false;
         try {
             added = chunks.add(chunk);
-            chunk.source().chunks().incrementAndGet();
+            chunk.source().fetch.chunks.incrementAndGet();
         } finally {
             // A fetch may have been in flight when the consumer closed.
             if (!added || ended != null) {

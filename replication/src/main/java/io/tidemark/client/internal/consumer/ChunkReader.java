@@ -95,7 +95,7 @@ final class ChunkReader {
 
     private void remove(Iterator<FetchedChunk> queue, FetchedChunk chunk) {
         queue.remove();
-        final int before = chunk.source().chunks().getAndDecrement();
+        final int before = chunk.source().fetch.chunks.getAndDecrement();
         chunk.release();
         if (before >= Fetcher.CHUNKS_MAX || share.isAwaited()) {
             agent.wakeUp();

@@ -62,7 +62,7 @@ final class CommittedPositions {
         for (int i = 0; i < partitions.size(); i++) {
             final AssignedPartition partition = partitions.get(i);
             // The fetcher first binds the partition to a topic id, so that it detects a later recreation.
-            if (partition.wantsCommittedOffset() && partition.fetchTopicId() != null) {
+            if (partition.fetch.wantsCommittedOffset() && partition.fetch.topicId() != null) {
                 asked.add(partition);
             }
         }
@@ -84,25 +84,24 @@ final class CommittedPositions {
                 .collect(Collectors.toSet());
         final List<AssignedPartition> unstarted = new ArrayList<>();
         for (AssignedPartition partition : asked) {
-            if (!partition.wantsCommittedOffset()) {
+            if (!partition.fetch.wantsCommittedOffset()) {
                 continue;
             }
             final OffsetAndMetadata committed = offsets.get(partition.name());
             if (reply.code() != ErrorCode.NONE) {
                 fetcher.onError(partition, reply.code(), reply.message());
-            } else if (unstable.contains(new Key(partition.fetchTopicId(), partition.partition()))) {
+            } else if (unstable.contains(new Key(partition.fetch.topicId(), partition.partition()))) {
                 askAtNs = Deadlines.after(nowNs, UNSTABLE_RETRY_NS);
             } else if (committed == null && isHidden(partition, reply)) {
                 fetcher.onTopicDenied(partition);
             } else if (committed == null && starts.isNeeded(partition.name())) {
                 unstarted.add(partition);
             } else if (committed == null) {
-                partition.fetchedTo(wasRecreated(partition, reply) ? AssignedPartition.BEGINNING : partition.start());
+                partition.fetch.advance(
+                        wasRecreated(partition, reply) ? AssignedPartition.BEGINNING : partition.start());
             } else {
-                partition
-                        .fetchTombstones()
-                        .reset(safeBelow.getOrDefault(
-                                new Key(partition.fetchTopicId(), partition.partition()), GroupOffset.UNCHECKED));
+                partition.fetch.tombstones.reset(safeBelow.getOrDefault(
+                        new Key(partition.fetch.topicId(), partition.partition()), GroupOffset.UNCHECKED));
                 fetcher.startAt(partition, committed.offset(), committed.leaderEpoch());
             }
         }
@@ -117,7 +116,7 @@ final class CommittedPositions {
             // A member that was removed loses its partitions in the next poll.
             if (failure != null && !(failure instanceof CommitFailedException)) {
                 partitions.stream()
-                        .filter(AssignedPartition::wantsCommittedOffset)
+                        .filter(partition -> partition.fetch.wantsCommittedOffset())
                         .forEach(partition -> fetcher.onError(partition, reply.code(), reply.message()));
             }
         });
@@ -128,11 +127,11 @@ final class CommittedPositions {
         return partition.start() == AssignedPartition.END
                 && reply.offsets().stream()
                         .anyMatch(offset -> offset.topic().equals(partition.topic())
-                                && !offset.topicId().equals(partition.fetchTopicId()));
+                                && !offset.topicId().equals(partition.fetch.topicId()));
     }
 
     private static boolean isHidden(AssignedPartition partition, GroupReply reply) {
-        return partition.fetchTopicId() != null
-                && reply.offsets().contains(GroupOffset.hidden(partition.fetchTopicId()));
+        return partition.fetch.topicId() != null
+                && reply.offsets().contains(GroupOffset.hidden(partition.fetch.topicId()));
     }
 }

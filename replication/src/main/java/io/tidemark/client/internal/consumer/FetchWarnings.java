@@ -41,7 +41,7 @@ final class FetchWarnings {
         }
         final List<AssignedPartition> stalled = partitions.stream()
                 .filter(partition ->
-                        partition.fetchStalledNs(nowNs, maxWaitNs) >= Math.min(STALLED_NS, context.requestTimeoutNs()))
+                        partition.fetch.stalledNs(nowNs, maxWaitNs) >= Math.min(STALLED_NS, context.requestTimeoutNs()))
                 .toList();
         if (!stalled.isEmpty()) {
             warnAtNs = Deadlines.after(nowNs, WARN_NS);
@@ -52,8 +52,8 @@ final class FetchWarnings {
                     first.topic(),
                     first.partition(),
                     stalled.size(),
-                    TimeUnit.NANOSECONDS.toMillis(first.fetchStalledNs(nowNs, 0)),
-                    first.wantsCommittedOffset()
+                    TimeUnit.NANOSECONDS.toMillis(first.fetch.stalledNs(nowNs, 0)),
+                    first.fetch.wantsCommittedOffset()
                             ? "the committed offset is not available"
                             : LogText.escape(lastFailure),
                     context.metadata().view().offlineClause(first.topic(), first.partition())

@@ -63,8 +63,8 @@ final class FetchedChunk {
             @Nullable LogSlice lease) {
         this.source = source;
         this.share = share;
-        this.generation = source.fetchGeneration();
-        this.topicId = source.fetchTopicId();
+        this.generation = source.fetch.generation();
+        this.topicId = source.fetch.topicId();
         this.buffer = buffer;
         this.length = length;
         this.failure = failure;
@@ -132,9 +132,9 @@ final class FetchedChunk {
      * @throws InvalidBatchException if the reply is invalid and nothing of it can be delivered
      */
     long select(RecordBatch batch, long highWatermark, AbortedRanges ranges, Consumer<RecordsLostException> onLost) {
-        final long from = source.fetchOffset();
+        final long from = source.fetch.offset();
         final long end = highWatermark < 0 ? ReceivedBatches.UNBOUNDED : highWatermark;
-        final int limit = source.fetchedBatches().usableBytes(batch, buffer, 0, length, from, end);
+        final int limit = source.fetch.batches.usableBytes(batch, buffer, 0, length, from, end);
         final AbortedBatches abortedBatches = ranges.size() == 0 ? null : new AbortedBatches(ranges);
         endOffset = from;
         while (usableBytes < limit) {
@@ -154,7 +154,7 @@ final class FetchedChunk {
                 skippedOffsets += batch.baseOffset() - endOffset;
             }
             endOffset = batch.nextOffset();
-            source.fetchedEpochs().add(batch.leaderEpoch(), first);
+            source.fetch.epochs.add(batch.leaderEpoch(), first);
             if (abortedBatches != null && abortedBatches.contains(batch)) {
                 aborted.set(usableBytes / BATCH_BYTES_MIN);
             }

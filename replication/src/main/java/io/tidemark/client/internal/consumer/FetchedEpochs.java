@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.internal.agent.OffsetsCall;
+import java.util.List;
 
 /**
  * The start offset of each leader epoch fetched since the last seek. Used to find where a new leader diverges, since
@@ -16,6 +17,36 @@ final class FetchedEpochs {
     private final int[] epochs = new int[KEPT];
     private final long[] starts = new long[KEPT];
     private int count;
+    private boolean lacksLast;
+    private long unseenFrom = Long.MAX_VALUE;
+
+    /** Sets what is known about the records before the fetch offset, which the leader then verifies. */
+    void restart(List<SeenEpochs.Range> known, long fetchOffset) {
+        clear();
+        long seenTo = 0;
+        // An iterator could fail for lack of memory, after the seek has been applied.
+        for (int i = 0; i < known.size(); i++) {
+            add(known.get(i).epoch(), known.get(i).start());
+            seenTo = known.get(i).end();
+        }
+        lacksLast = seenTo < fetchOffset;
+        unseenFrom = lacksLast && !known.isEmpty() ? seenTo : Long.MAX_VALUE;
+    }
+
+    /** Returns whether a seek has passed over this offset, so that nothing is known about its epoch. */
+    boolean wasSkipped(long offset) {
+        return offset >= unseenFrom;
+    }
+
+    /** Returns whether the epoch of the record before the fetch offset has yet to be looked up. */
+    boolean lacksLast() {
+        return lacksLast;
+    }
+
+    void lacksLast(boolean lacks) {
+        lacksLast = lacks;
+        unseenFrom = Long.MAX_VALUE;
+    }
 
     void clear() {
         count = 0;

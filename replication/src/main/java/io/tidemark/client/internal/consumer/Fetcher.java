@@ -3,11 +3,9 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.MissedTombstonesException;
-import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.ReadFrom;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.AccessFailures;
 import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.ClientAgent;
@@ -156,7 +154,7 @@ final class Fetcher {
             final int index = first + i < all.size() ? first + i : first + i - all.size();
             final AssignedPartition partition = all.get(index);
             paused |= partition.isPaused();
-            behind += partition.fetchHasBacklog() && !partition.isPaused() ? 1 : 0;
+            behind += partition.fetch.hasBacklog && !partition.isPaused() ? 1 : 0;
             final boolean wasBlocked = isBlocked;
             sent += tick(partition) ? 1 : 0;
             turn = isBlocked && !wasBlocked ? index : turn;
@@ -171,22 +169,22 @@ final class Fetcher {
 
     /** Returns whether a request was sent. */
     private boolean tick(AssignedPartition partition) {
-        if (partition.wantsFetch(nowNs, CHUNKS_MAX)) {
-            if (partition.fetchOffset() >= 0 && (partition.isPaused() || (isBlocked && partition.fetchHasBacklog()))) {
-                partition.fetchPostponed();
+        if (partition.fetch.isDue(nowNs, CHUNKS_MAX)) {
+            if (partition.fetch.offset() >= 0 && (partition.isPaused() || (isBlocked && partition.fetch.hasBacklog))) {
+                partition.fetch.postpone();
                 return false;
             }
-            partition.fetchDue(nowNs);
+            partition.fetch.onDue(nowNs);
             final boolean wasBlocked = isBlocked;
             if (fetch(partition)) {
                 return true;
             }
             idleNs = isBlocked == wasBlocked ? PARK_NS : idleNs;
-        } else if (partition.isBackingOff(nowNs)) {
+        } else if (partition.fetch.isBackingOff(nowNs)) {
             idleNs = PARK_NS;
-        } else if (partition.isFetchTopicGone()) {
+        } else if (partition.fetch.isTopicGone()) {
             context.metadata().markInUse();
-            partition.fetchTopicGone(context.metadata().isGone(partition.topic()));
+            partition.fetch.topicGone(context.metadata().isGone(partition.topic()));
         }
         return false;
     }
@@ -218,13 +216,12 @@ final class Fetcher {
             onTopicDenied(partition);
             return false;
         }
-        final LeaderRoute route = partition.fetchRoute();
+        final PartitionFetch fetch = partition.fetch;
+        final LeaderRoute route = fetch.route;
         final BrokerConnection leader =
                 route.find(context.metadata().view(), context.connections(), partition.topic(), partition.partition());
-        final BrokerConnection follower = config.readFrom() == ReadFrom.NEAREST && partition.fetchOffset() >= 0
-                ? partition
-                        .fetchFollower(config.clientRack())
-                        .find(context, partition.topic(), partition.partition(), nowNs)
+        final BrokerConnection follower = config.readFrom() == ReadFrom.NEAREST && fetch.offset() >= 0
+                ? fetch.follower(config.clientRack()).find(context, partition.topic(), partition.partition(), nowNs)
                 : null;
         final BrokerConnection connection = follower == null ? leader : follower;
         final UUID topicId = route.topicId();
@@ -237,23 +234,23 @@ final class Fetcher {
             context.metadata().refresh();
             return false;
         }
-        if (partition.wantsCommittedOffset()) {
+        if (fetch.wantsCommittedOffset()) {
             return false;
         }
         if (!connection.isWritable()) {
             context.metadata().poll();
             return false;
         }
-        final boolean isBacklog = partition.fetchOffset() >= 0 && partition.fetchHasBacklog();
+        final boolean isBacklog = fetch.offset() >= 0 && fetch.hasBacklog;
         final int maxBytes =
                 Math.min(config.fetchMaxBytes(), share.readBytes(isBacklog ? backlogs : partitions.size(), isBacklog));
-        final long cost = isBacklog ? PrefetchShare.costOf(Math.max(maxBytes, partition.fetchBatchBytes())) : 0;
+        final long cost = isBacklog ? PrefetchShare.costOf(Math.max(maxBytes, fetch.batchBytes)) : 0;
         if (isBacklog && connection.hasLateReads()) {
             return false;
         }
         if (isBacklog && !share.admit(cost, hasPaused, nowNs)) {
             isBlocked = true;
-            partition.fetchPostponed();
+            fetch.postpone();
             return false;
         }
         send(new Request(partition, maxBytes, follower != null), connection, topicId, cost);
@@ -262,7 +259,7 @@ final class Fetcher {
 
     private void send(Request request, BrokerConnection connection, UUID topicId, long reservedBytes) {
         final AssignedPartition partition = request.partition;
-        final LeaderRoute route = partition.fetchRoute();
+        final LeaderRoute route = partition.fetch.route;
         final long correlationId = connection.nextCorrelationId();
         if (request.resolve) {
             writer.offsetsRequest()
@@ -278,26 +275,24 @@ final class Fetcher {
                     .topicIdLow(topicId.getLeastSignificantBits())
                     .partition(partition.partition())
                     .leaderEpoch(route.leaderEpoch())
-                    .fetchOffset(partition.fetchOffset())
+                    .fetchOffset(partition.fetch.offset())
                     .maxBytes(request.maxBytes)
                     .allowFollower((short) (request.isToFollower ? 1 : 0))
                     .readsCommitted((short) (readsCommitted() ? 1 : 0))
                     .maxWaitMs(reservedBytes > 0 ? 0 : (int) TimeUnit.NANOSECONDS.toMillis(maxWaitNs))
-                    .lastFetchedEpoch(partition.fetchedEpochs().last());
+                    .lastFetchedEpoch(partition.fetch.epochs.last());
         }
         if (reservedBytes > 0) {
-            request.reservation = reservations.add(reservedBytes, connection, !partition.fetchIsSlow(), nowNs);
+            request.reservation = reservations.add(reservedBytes, connection, !partition.fetch.isSlow, nowNs);
         }
-        partition.fetchBegun();
+        partition.fetch.onBegun();
         connection.request(
                 correlationId, writer, Deadlines.after(nowNs, context.requestTimeoutNs() + maxWaitNs), request);
     }
 
     /** Makes one poll throw. The partition keeps trying, because the broker's credentials may be corrected. */
     private void reportRejection(AssignedPartition partition, @Nullable TidemarkException failure) {
-        if (failure != null
-                && Deadlines.passed(nowNs, reportRejectionAtNs)
-                && partition.chunks().get() == 0) {
+        if (failure != null && Deadlines.passed(nowNs, reportRejectionAtNs) && partition.fetch.chunks.get() == 0) {
             reportRejectionAtNs = Deadlines.after(nowNs, REJECTION_INTERVAL_NS);
             report(partition, failure);
         }
@@ -307,36 +302,16 @@ final class Fetcher {
     private boolean checkPosition(AssignedPartition partition, @Nullable UUID topicId) {
         if (context.metadata().isGone(partition.topic())) {
             context.metadata().refresh();
-            stop(
-                    partition,
-                    new UnknownTopicException("the topic no longer exists: topic=" + partition.topic() + ", partition="
-                            + partition.partition() + ", position=" + partition.fetchOffset()));
-            partition.fetchTopicGone(true);
+            stop(partition, FetchFailures.topicGone(partition));
+            partition.fetch.topicGone(true);
             return false;
         }
-        if (topicId != null && !partition.isSameTopic(topicId)) {
-            stop(
-                    partition,
-                    new OffsetOutOfRangeException(
-                            "the topic was deleted and recreated: topic=" + partition.topic() + ", partition="
-                                    + partition.partition() + ", position=" + partition.fetchOffset()
-                                    + "; seek to the beginning to read the new one",
-                            partition.topic(),
-                            partition.partition(),
-                            -1,
-                            -1));
+        if (topicId != null && !partition.fetch.isSameTopic(topicId)) {
+            stop(partition, FetchFailures.recreated(partition));
             return false;
         }
-        if (partition.fetchOffset() == AssignedPartition.NO_POSITION) {
-            stop(
-                    partition,
-                    new OffsetOutOfRangeException(
-                            "no committed offset to start at: topic=" + partition.topic() + ", partition="
-                                    + partition.partition() + ", autoOffsetReset=NONE; seek to continue",
-                            partition.topic(),
-                            partition.partition(),
-                            -1,
-                            -1));
+        if (partition.fetch.offset() == AssignedPartition.NO_POSITION) {
+            stop(partition, FetchFailures.noPosition(partition));
             return false;
         }
         return true;
@@ -345,20 +320,20 @@ final class Fetcher {
     /** Resolves a placeholder. {@code epoch} is the leader epoch of the record before the offset, or -1. */
     void startAt(AssignedPartition partition, long offset, int epoch) {
         if (offset > 0) {
-            partition.fetchedEpochs().add(epoch, offset - 1);
+            partition.fetch.epochs.add(epoch, offset - 1);
         }
-        partition.fetchLacksEpoch(epoch < 0 && offset > 0);
-        partition.fetchResolved(offset);
+        partition.fetch.epochs.lacksLast(epoch < 0 && offset > 0);
+        partition.fetch.resolve(offset);
         chunks.signal();
     }
 
     /** Starts at an offset where no record can be read yet, so that only a lookup can provide an epoch. */
     private void startAtEnd(AssignedPartition partition, long offset) {
-        final int generation = partition.fetchGeneration();
+        final int generation = partition.fetch.generation();
         final CompletableFuture<Integer> search = EpochSearch.epochBefore(context, partition.name(), offset);
         searches.add(new EndSearch(
                 partition, generation, offset, search, Deadlines.after(nowNs, 2 * EpochSearch.TIMEOUT_NS)));
-        partition.fetchBegun();
+        partition.fetch.onBegun();
     }
 
     private record EndSearch(
@@ -370,18 +345,16 @@ final class Fetcher {
             return false;
         }
         final AssignedPartition partition = search.partition;
-        if (partition.fetchGeneration() == search.generation) {
-            partition.fetchedEpochs().clear();
-            startAt(
-                    partition,
-                    search.offset,
-                    search.epoch.isCompletedExceptionally()
-                            ? FetchedEpochs.NO_EPOCH
-                            : search.epoch.getNow(FetchedEpochs.NO_EPOCH));
-            partition.fetchLacksEpoch(false);
-            partition.fetchHasBacklog(false);
+        if (partition.fetch.generation() == search.generation) {
+            partition.fetch.epochs.clear();
+            final int epoch = search.epoch.isCompletedExceptionally()
+                    ? FetchedEpochs.NO_EPOCH
+                    : search.epoch.getNow(FetchedEpochs.NO_EPOCH);
+            startAt(partition, search.offset, epoch);
+            partition.fetch.epochs.lacksLast(false);
+            partition.fetch.hasBacklog = false;
         }
-        partition.fetchEnded(search.generation);
+        partition.fetch.onEnded(search.generation);
         return true;
     }
 
@@ -393,7 +366,7 @@ final class Fetcher {
         final OffsetsReplyDecoder reply =
                 reader.offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
-        if (code == ErrorCode.NONE && partition.fetchOffset() == AssignedPartition.END) {
+        if (code == ErrorCode.NONE && partition.fetch.offset() == AssignedPartition.END) {
             startAtEnd(partition, readsCommitted() ? OffsetsCall.stableEndOf(reply) : reply.endOffset());
         } else if (code == ErrorCode.NONE) {
             startAt(partition, reply.logStartOffset(), FetchedEpochs.NO_EPOCH);
@@ -405,14 +378,16 @@ final class Fetcher {
     }
 
     private void onRecords(AssignedPartition partition, Frame frame, Request request) {
+        final PartitionFetch fetch = partition.fetch;
+        final long offset = fetch.offset();
         final ConsumeReplyDecoder reply =
                 reader.consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         final long endOffset =
                 readsCommitted() && reply.lastStableOffset() >= 0 ? reply.lastStableOffset() : reply.highWatermark();
         if (code == ErrorCode.NONE) {
-            partition.fetchedHighWatermark(endOffset);
-            partition.fetchHasBacklog(frame.payloadLength() > 0 || frame.lease() != null);
+            fetch.highWatermark(endOffset);
+            fetch.hasBacklog = frame.payloadLength() > 0 || frame.lease() != null;
         }
         if (request.isToFollower && code != ErrorCode.NONE && code != ErrorCode.STALE_EPOCH) {
             // The leader decides whether the error is the consumer's.
@@ -421,36 +396,34 @@ final class Fetcher {
         } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             stop(partition, FetchFailures.outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
-            onDiverged(partition, partition.fetchedEpochs().lostFrom(reply.lostFrom(), reply.lostAfterEpoch()));
+            onDiverged(partition, fetch.epochs.lostFrom(reply.lostFrom(), reply.lostAfterEpoch()));
         } else if (code == ErrorCode.CORRUPT_BATCH) {
             // The leader's own log is corrupt, and an operator may have to restore it.
             onDenied(partition, FetchFailures.cannotRead(partition, code, reply.message()));
         } else if (code != ErrorCode.NONE) {
             onError(partition, code, reply.message());
-        } else if (!partition
-                .fetchTombstones()
-                .accepts(partition.fetchOffset(), reply.logStartOffset(), reply.safeBelow(), reply.removedBelow())) {
+        } else if (!fetch.tombstones.accepts(offset, reply.logStartOffset(), reply.safeBelow(), reply.removedBelow())) {
             stop(
                     partition,
                     new MissedTombstonesException(
-                            partition.topic(), partition.partition(), partition.fetchOffset(), reply.removedBelow()));
-        } else if (partition.fetchHasBacklog()) {
+                            partition.topic(), partition.partition(), offset, reply.removedBelow()));
+        } else if (fetch.hasBacklog) {
             take(partition, frame, request, endOffset, AbortedRanges.decode(reply));
-        } else if (partition.fetchLacksEpoch() && partition.fetchOffset() == endOffset) {
-            startAtEnd(partition, partition.fetchOffset());
+        } else if (fetch.epochs.lacksLast() && offset == endOffset) {
+            startAtEnd(partition, offset);
         } else {
-            partition.fetchedTo(partition.fetchOffset());
+            fetch.advance(offset);
         }
     }
 
     private void onDiverged(AssignedPartition partition, long from) {
-        if (partition.fetchSkipped(from)) {
+        if (partition.fetch.epochs.wasSkipped(from)) {
             // Everything that was read is intact; its epoch merely ended before the offset of a forward seek.
-            partition.fetchAfter(List.of());
+            partition.fetch.epochs.restart(List.of(), partition.fetch.offset());
         } else {
             stop(
                     partition,
-                    new RecordsLostException(partition.topic(), partition.partition(), from, partition.fetchOffset()));
+                    new RecordsLostException(partition.topic(), partition.partition(), from, partition.fetch.offset()));
         }
     }
 
@@ -462,12 +435,12 @@ final class Fetcher {
         context.agent().metrics().onFetched(bytes, arrivedNs - request.sentNs);
         final long cost = PrefetchShare.costOf(bytes);
         final boolean fits = cost <= request.reservedBytes || share.admit(cost, hasPaused, arrivedNs);
-        partition.fetchReplied(
-                bytes > request.maxBytes ? bytes : 0,
-                !fits && request.reservation != null && (request.reservedBytes == 0 || partition.fetchIsSlow()));
+        partition.fetch.batchBytes = bytes > request.maxBytes ? bytes : 0;
+        partition.fetch.isSlow =
+                !fits && request.reservation != null && (request.reservedBytes == 0 || partition.fetch.isSlow);
         if (!fits) {
             share.budget().discards().add(1);
-            partition.fetchedTo(partition.fetchOffset());
+            partition.fetch.advance(partition.fetch.offset());
             return;
         }
         // Before the fetch state changes, because the copy can fail for lack of memory.
@@ -483,14 +456,14 @@ final class Fetcher {
         }
         if (!chunk.hasNextBatch()) {
             chunk.release();
-            partition.fetchedTo(next);
+            partition.fetch.advance(next);
             return;
         }
         share.onChunkAdded();
         chunks.add(chunk);
-        partition.fetchLacksEpoch(false);
-        partition.fetchedTo(next);
-        partition.fetchHasBacklog(next < highWatermark);
+        partition.fetch.epochs.lacksLast(false);
+        partition.fetch.advance(next);
+        partition.fetch.hasBacklog = next < highWatermark;
         chunks.signal();
     }
 
@@ -500,7 +473,7 @@ final class Fetcher {
             context.metadata().refresh();
             warnings.onFailure(code + ": " + text);
             context.agent().metrics().onFetchRetried();
-            partition.fetchLater(
+            partition.fetch.retryAt(
                     Deadlines.after(nowNs, code == ErrorCode.BACK_PRESSURE ? BUSY_PAUSE_NS : RETRY_PAUSE_NS));
         } else if (AccessFailures.includes(code)) {
             onDenied(partition, AccessFailures.of(code, text));
@@ -516,8 +489,8 @@ final class Fetcher {
     /** Makes a poll throw, and tries again later, because the right may be granted or the log repaired. */
     private void onDenied(AssignedPartition partition, TidemarkException denial) {
         context.agent().metrics().onConsumeFailed();
-        partition.fetchDeniedUntil(Deadlines.after(nowNs, REJECTION_INTERVAL_NS));
-        if (partition.chunks().get() <= CHUNKS_MAX) {
+        partition.fetch.denyUntil(Deadlines.after(nowNs, REJECTION_INTERVAL_NS));
+        if (partition.fetch.chunks.get() <= CHUNKS_MAX) {
             report(partition, denial);
         }
     }
@@ -525,7 +498,7 @@ final class Fetcher {
     private void stop(AssignedPartition partition, TidemarkException failure) {
         context.agent().metrics().onConsumeFailed();
         report(partition, failure);
-        partition.fetchStop();
+        partition.fetch.stop();
     }
 
     private void report(AssignedPartition partition, TidemarkException failure) {
@@ -552,15 +525,15 @@ final class Fetcher {
 
         Request(AssignedPartition partition, int maxBytes, boolean isToFollower) {
             this.partition = partition;
-            this.generation = partition.fetchGeneration();
-            this.resolve = partition.fetchOffset() < 0;
+            this.generation = partition.fetch.generation();
+            this.resolve = partition.fetch.offset() < 0;
             this.maxBytes = maxBytes;
             this.isToFollower = isToFollower;
         }
 
         void leaveFollower(boolean wasSilent) {
             if (isToFollower) {
-                partition.fetchFollower(config.clientRack()).avoid(wasSilent, nowNs);
+                partition.fetch.follower(config.clientRack()).avoid(wasSilent, nowNs);
             }
         }
 
@@ -574,7 +547,7 @@ final class Fetcher {
             if (!hasEnded) {
                 hasEnded = true;
                 reservedBytes = reservation == null ? 0 : reservation.end();
-                isCurrent = partition.fetchEnded(generation) && chunks.isOpen();
+                isCurrent = partition.fetch.onEnded(generation) && chunks.isOpen();
             }
             return isCurrent;
         }

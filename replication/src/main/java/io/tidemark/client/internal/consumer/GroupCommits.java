@@ -199,9 +199,9 @@ final class GroupCommits {
         final Map<TopicPartition, UUID> read = new HashMap<>(commit.topicIds);
         final Map<TopicPartition, TombstoneCheck> checks = new HashMap<>();
         for (AssignedPartition partition : fetcher.partitions()) {
-            checks.put(partition.name(), partition.fetchTombstones());
-            if (partition.fetchTopicId() != null) {
-                read.putIfAbsent(partition.name(), partition.fetchTopicId());
+            checks.put(partition.name(), partition.fetch.tombstones);
+            if (partition.fetch.topicId() != null) {
+                read.putIfAbsent(partition.name(), partition.fetch.topicId());
             }
         }
         final List<GroupOffset> result = new ArrayList<>();

@@ -84,13 +84,8 @@ final class GroupMember {
     private State state = State.OUTSIDE;
     private int join;
     private Set<String> topics = Set.of();
-
-    /** The topics in the subscription that the member has sent: all but the denied ones. */
-    private Set<String> readable = Set.of();
-
     private String memberId = "";
     private int generation = -1;
-    private int forcedRebalances;
     private boolean mustCheckCoverage;
     private boolean isInStep;
     private boolean hasReportedDenial;
@@ -207,10 +202,10 @@ final class GroupMember {
             onReply(reply);
         }
         if (state == State.PREPARING && watched.isFresh() && requests.isIdle() && Deadlines.passed(now, joinAtNs)) {
-            readable = watched.setAsideDenied();
-            if (readable.isEmpty()) {
+            watched.setAsideDenied();
+            if (watched.readable().isEmpty()) {
                 leaveForDenial(topics);
-            } else if (starts.prepare(readable)) {
+            } else if (starts.prepare(watched.readable())) {
                 sendJoin();
             }
         } else if (state == State.ASSIGNING && watched.isFresh()) {
@@ -242,9 +237,7 @@ final class GroupMember {
     }
 
     private void sendJoin() {
-        // With a hash of the metadata in the subscription, any member that sees new partitions causes a rebalance.
-        final byte[] subscription =
-                ConsumerProtocol.encodeSubscription(readable, watched.remember() + forcedRebalances);
+        final byte[] subscription = watched.subscription();
         state = State.JOINING;
         call = requests.start(
                 new GroupRequest.Join(
@@ -300,7 +293,7 @@ final class GroupMember {
     private void reportDenial() {
         if (!events.isEmpty() && hasReportedDenial) {
             reportDenialAtNs = Deadlines.after(nowNs, WARN_NS);
-        } else if (readable.size() < topics.size()
+        } else if (watched.readable().size() < topics.size()
                 && (!hasReportedDenial || Deadlines.passed(nowNs, reportDenialAtNs))) {
             publish(new Denied(join, Objects.requireNonNull(watched.denial(topics))));
             hasReportedDenial = true;
@@ -366,7 +359,7 @@ final class GroupMember {
         } else if (mustCheckCoverage && !reply.members().isEmpty()) {
             mustCheckCoverage = false;
             if (!coversAllPartitions(reply.members())) {
-                forcedRebalances++;
+                watched.forceRebalance();
                 revoke();
             }
         }
@@ -379,7 +372,7 @@ final class GroupMember {
         } catch (IllegalArgumentException e) {
             return false;
         }
-        return readable.stream()
+        return watched.readable().stream()
                 .allMatch(topic -> IntStream.range(0, watched.partitionCount(topic))
                         .allMatch(number -> assigned.contains(new TopicPartition(topic, number))));
     }
@@ -413,7 +406,7 @@ final class GroupMember {
             fail(GroupReply.of(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, String.valueOf(e.getMessage())));
             return;
         }
-        if (partitions.stream().allMatch(name -> readable.contains(name.topic()))) {
+        if (partitions.stream().allMatch(name -> watched.readable().contains(name.topic()))) {
             state = State.STABLE;
             heartbeatAtNs = Deadlines.after(nowNs, heartbeatNs);
             starts.onAssigned(membership(), partitions, nowNs);

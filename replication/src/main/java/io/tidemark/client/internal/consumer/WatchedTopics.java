@@ -5,6 +5,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
+import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;
@@ -27,6 +28,8 @@ final class WatchedTopics {
     private final String group;
     private Set<String> topics = Set.of();
     private Set<String> denied = Set.of();
+    private Set<String> readable = Set.of();
+    private int forcedRebalances;
     private Map<String, String> remembered = Map.of();
     private @Nullable MetadataSnapshot checked;
     private long mark;
@@ -55,10 +58,26 @@ final class WatchedTopics {
         return metadata.refreshesSince(mark) > 0;
     }
 
-    /** Sets aside the topics on which the client has no right, until the next call. Returns the other topics. */
-    Set<String> setAsideDenied() {
+    /** Sets aside the topics on which the client has no right, until the next call. */
+    void setAsideDenied() {
         denied = topics.stream().filter(metadata::isDenied).collect(Collectors.toSet());
-        return topics.stream().filter(topic -> !denied.contains(topic)).collect(Collectors.toCollection(TreeSet::new));
+        readable =
+                topics.stream().filter(topic -> !denied.contains(topic)).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the topics that were not set aside, to which the member subscribes. */
+    Set<String> readable() {
+        return readable;
+    }
+
+    /** With a hash of the metadata in the subscription, any member that sees new partitions causes a rebalance. */
+    byte[] subscription() {
+        return ConsumerProtocol.encodeSubscription(readable, remember() + forcedRebalances);
+    }
+
+    /** Makes the next subscription differ from the last. */
+    void forceRebalance() {
+        forcedRebalances++;
     }
 
     /** Returns the failure for one of these topics that is set aside, or null. */
