@@ -1,12 +1,15 @@
 package io.tidemark.client;
 
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.List;
 
 /** Dependency rules between the packages that implement the client. */
 @AnalyzeClasses(packages = "io.tidemark.client.internal", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -35,4 +38,26 @@ class ClientArchitectureTest {
             .mayOnlyBeAccessedByLayers("client")
             .whereLayer("admin")
             .mayOnlyBeAccessedByLayers("client");
+
+    /** Fixes the call sites of each step of an append, so a new way to send cannot repeat the sequence. */
+    @ArchTest
+    static void producerHasOneAppendPath(JavaClasses classes) {
+        assertEquals(
+                List.of("ClientProducer.append", "ClientProducer.awaitTurn"),
+                producerCallers(classes, "ClientProducer", "lockIfRoom"));
+        assertEquals(List.of("ClientProducer.lockIfRoom"), producerCallers(classes, "PartitionQueue", "beginAppend"));
+        assertEquals(List.of("ClientProducer.append"), producerCallers(classes, "RecordContent", "write"));
+        assertEquals(List.of("ClientProducer.append"), producerCallers(classes, "ClientProducer", "unlock"));
+        assertEquals(List.of("ClientProducer.unlock"), producerCallers(classes, "PartitionQueue", "endAppend"));
+    }
+
+    private static List<String> producerCallers(JavaClasses classes, String type, String method) {
+        return classes.get("io.tidemark.client.internal.producer." + type).getAccessesToSelf().stream()
+                .filter(access -> access.getName().equals(method))
+                .map(access -> access.getOrigin())
+                .distinct()
+                .map(caller -> caller.getOwner().getSimpleName() + "." + caller.getName())
+                .sorted()
+                .toList();
+    }
 }

@@ -41,6 +41,10 @@ final class BatchParts {
     private int partCount;
     private int partCountMax;
     private int distinctFailures;
+    private boolean needsNext;
+
+    /** Whether an unacknowledged attempt may have stored the current part. */
+    boolean isMaybeStored;
 
     /** Copies a built batch, which is the current part. */
     BatchParts(BatchBuilder batch) {
@@ -67,8 +71,18 @@ final class BatchParts {
         return open.cardinality();
     }
 
-    /** Replaces the builder's records with those of the next part. */
+    /** Follows {@link #onStored} or {@link #onRejected}. Returns whether records are left for another part. */
+    boolean endPart() {
+        isMaybeStored = false;
+        needsNext = !open.isEmpty();
+        return needsNext;
+    }
+
+    /** Replaces the builder's records with those of the next part, unless that was done before. */
     void writeNext(BatchBuilder builder) {
+        if (!needsNext) {
+            return;
+        }
         final RecordBatch batch = new RecordBatch().wrap(original, 0, original.capacity());
         final RecordHeaders headers = new RecordHeaders();
         builder.reset();
@@ -78,7 +92,7 @@ final class BatchParts {
             for (int i = 0; partCount < partCountMax && records.next(); i++) {
                 if (open.get(i)) {
                     if (!append(records, headers, builder)) {
-                        return;
+                        break;
                     }
                     part[partCount++] = i;
                 }
@@ -86,6 +100,7 @@ final class BatchParts {
         } finally {
             batch.trim();
         }
+        needsNext = false;
     }
 
     /** Another first timestamp can make the records longer. The first always fits, as it did behind others. */

@@ -95,7 +95,7 @@ final class BatchPool {
         if (batch != null) {
             freeBytes -= capacity;
         } else if (makeRoom(capacity, otherBytes, spareBytes)) {
-            batch = new ProducerBatch(capacity, (int) Math.max(1, callbacksPerByte * capacity));
+            batch = new ProducerBatch(capacity, (int) Math.max(1, callbacksPerByte * capacity), this);
         } else {
             return null;
         }

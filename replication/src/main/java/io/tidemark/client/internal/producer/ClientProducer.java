@@ -1,6 +1,6 @@
 package io.tidemark.client.internal.producer;
 
-import static io.tidemark.client.internal.producer.DeferredSends.copy;
+import static io.tidemark.client.internal.producer.RecordContent.WHOLE;
 
 import io.tidemark.client.AppendCondition;
 import io.tidemark.client.AuthorizationException;
@@ -43,7 +43,10 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
-/** The application side of a producer: routes records to their partition queues. Thread-safe. */
+/**
+ * The application side of a producer. Every send is checked, {@linkplain #route routed} to its partition's queue, and
+ * written by {@link #append}. Keys and values have the forms of {@link RecordContent}. Thread-safe.
+ */
 final class ClientProducer implements Producer {
     /** In place of a partition: the key selects it. Not an int, so that no caller's partition is mistaken for it. */
     private static final long BY_KEY = Long.MIN_VALUE;
@@ -125,34 +128,28 @@ final class ClientProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordPosition> send(ProducerRecord record) {
-        final SendFuture future = new SendFuture(lone);
-        append(record, future);
-        return future;
+        return submit(record.topic(), partitionOf(record), record.key(), record, record.headers());
     }
 
     @Override
     public void send(ProducerRecord record, SendCallback callback) {
-        append(record, callback);
+        submit(record.topic(), partitionOf(record), record.key(), record, record.headers(), callback);
     }
 
     @Override
     public CompletableFuture<RecordPosition> send(String topic, byte @Nullable [] key, byte @Nullable [] value) {
-        final SendFuture future = new SendFuture(lone);
-        append(topic, BY_KEY, key, value, null, future);
-        return future;
+        return submit(topic, BY_KEY, key, value, null);
     }
 
     @Override
     public void send(String topic, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback) {
-        append(topic, BY_KEY, key, value, null, callback);
+        submit(topic, BY_KEY, key, value, null, callback);
     }
 
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final SendFuture future = new SendFuture(lone);
-        append(topic, BY_KEY, key, value, headers, future);
-        return future;
+        return submit(topic, BY_KEY, key, value, headers);
     }
 
     @Override
@@ -162,29 +159,25 @@ final class ClientProducer implements Producer {
             byte @Nullable [] value,
             RecordHeaders headers,
             SendCallback callback) {
-        append(topic, BY_KEY, key, value, headers, callback);
+        submit(topic, BY_KEY, key, value, headers, callback);
     }
 
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value) {
-        final SendFuture future = new SendFuture(lone);
-        append(topic, partition, key, value, null, future);
-        return future;
+        return submit(topic, partition, key, value, null);
     }
 
     @Override
     public void send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback) {
-        append(topic, partition, key, value, null, callback);
+        submit(topic, partition, key, value, null, callback);
     }
 
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final SendFuture future = new SendFuture(lone);
-        append(topic, partition, key, value, headers, future);
-        return future;
+        return submit(topic, partition, key, value, headers);
     }
 
     @Override
@@ -195,7 +188,7 @@ final class ClientProducer implements Producer {
             byte @Nullable [] value,
             RecordHeaders headers,
             SendCallback callback) {
-        append(topic, partition, key, value, headers, callback);
+        submit(topic, partition, key, value, headers, callback);
     }
 
     @Override
@@ -205,7 +198,7 @@ final class ClientProducer implements Producer {
             @Nullable ByteBuffer value,
             @Nullable RecordHeaders headers,
             OffsetCallback callback) {
-        append(topic, BY_KEY, key, value, headers, callback);
+        submit(topic, BY_KEY, key, value, headers, callback);
     }
 
     @Override
@@ -216,7 +209,7 @@ final class ClientProducer implements Producer {
             @Nullable ByteBuffer value,
             @Nullable RecordHeaders headers,
             OffsetCallback callback) {
-        append(topic, partition, key, value, headers, callback);
+        submit(topic, partition, key, value, headers, callback);
     }
 
     @Override
@@ -226,7 +219,7 @@ final class ClientProducer implements Producer {
             @Nullable DirectBuffer value,
             @Nullable RecordHeaders headers,
             OffsetCallback callback) {
-        append(topic, BY_KEY, key, value, headers, callback);
+        submit(topic, BY_KEY, key, value, headers, callback);
     }
 
     @Override
@@ -237,181 +230,93 @@ final class ClientProducer implements Producer {
             @Nullable DirectBuffer value,
             @Nullable RecordHeaders headers,
             OffsetCallback callback) {
-        append(topic, partition, key, value, headers, callback);
+        submit(topic, partition, key, value, headers, callback);
     }
 
     @Override
     public void sendBuffer(String topic, DirectBuffer value, int index, int length, OffsetCallback callback) {
-        appendRange(topic, BY_KEY, value, index, length, callback);
+        submitRange(topic, BY_KEY, value, index, length, callback);
     }
 
     @Override
     public void sendBuffer(
             String topic, int partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
-        appendRange(topic, partition, value, index, length, callback);
+        submitRange(topic, partition, value, index, length, callback);
     }
 
-    private void append(ProducerRecord record, OffsetCallback callback) {
-        final RecordHeaders headers = record.headers();
-        final int bytes = checkRecord(record.topic(), length(record.key()), length(record.value()), headers);
-        if (mustDefer(record.topic(), partitionOf(record))) {
-            defer(
-                    new ProducerRecord(
-                            record.topic(),
-                            record.partition(),
-                            record.timestamp(),
-                            copy(record.key()),
-                            copy(record.value()),
-                            headers == null ? null : headers.copy()),
-                    callback);
+    private SendFuture submit(
+            String topic,
+            long partition,
+            @Nullable Object key,
+            @Nullable Object value,
+            @Nullable RecordHeaders headers) {
+        final SendFuture future = new SendFuture(lone);
+        submit(topic, partition, key, value, headers, future);
+        return future;
+    }
+
+    private void submit(
+            String topic,
+            long partition,
+            @Nullable Object key,
+            @Nullable Object value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        final int bytes = checkRecord(topic, RecordContent.size(key, value, WHOLE, headers));
+        if (mustDefer(topic, partition)) {
+            defer(copyOf(topic, partition, key, value, WHOLE, headers), bytes, callback);
         } else {
-            appendNow(record, bytes, callback);
+            append(route(topic, partition, key, bytes, callback), key, value, WHOLE, headers, callback);
         }
     }
 
-    private void append(
-            String topic,
-            long partition,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        final int bytes = checkRecord(topic, length(key), length(value), headers);
-        if (mustDefer(topic, partition)) {
-            defer(topic, partition, copy(key), copy(value), headers, callback);
-            return;
-        }
-        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, key, keyHash, bytes, callback);
-        if (queue != null) {
-            final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
-            try {
-                batch.append(timestamp, key, value, headers);
-            } finally {
-                try {
-                    endAppend(queue);
-                } catch (Throwable noStack) {
-                    queue.lock.state = 0;
-                }
-            }
-        }
-    }
-
-    private void append(
-            String topic,
-            long partition,
-            @Nullable ByteBuffer key,
-            @Nullable ByteBuffer value,
-            @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        final int bytes =
-                checkRecord(topic, key == null ? 0 : key.remaining(), value == null ? 0 : value.remaining(), headers);
-        if (mustDefer(topic, partition)) {
-            defer(topic, partition, copy(key), copy(value), headers, callback);
-            return;
-        }
-        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, key, keyHash, bytes, callback);
-        if (queue != null) {
-            final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
-            try {
-                batch.appendBuffers(timestamp, key, value, headers);
-            } finally {
-                try {
-                    endAppend(queue);
-                } catch (Throwable noStack) {
-                    queue.lock.state = 0;
-                }
-            }
-        }
-    }
-
-    private void append(
-            String topic,
-            long partition,
-            @Nullable DirectBuffer key,
-            @Nullable DirectBuffer value,
-            @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        final int bytes =
-                checkRecord(topic, key == null ? 0 : key.capacity(), value == null ? 0 : value.capacity(), headers);
-        if (mustDefer(topic, partition)) {
-            defer(topic, partition, copy(key), copy(value), headers, callback);
-            return;
-        }
-        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, key, keyHash, bytes, callback);
-        if (queue != null) {
-            final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
-            try {
-                batch.appendBuffers(timestamp, key, value, headers);
-            } finally {
-                try {
-                    endAppend(queue);
-                } catch (Throwable noStack) {
-                    queue.lock.state = 0;
-                }
-            }
-        }
-    }
-
-    private void appendRange(
+    private void submitRange(
             String topic, long partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
         // The host may have turned Agrona's bounds checks off.
         Objects.checkFromIndexSize(index, length, value.capacity());
-        final int bytes = checkRecord(topic, 0, length, null);
+        checkRecord(topic, length);
+        final long range = RecordContent.range(index, length);
         if (mustDefer(topic, partition)) {
-            defer(topic, partition, null, copy(value, index, length), null, callback);
-            return;
-        }
-        final PartitionQueue queue = route(topic, partition, null, NO_HASH, bytes, callback);
-        if (queue != null) {
-            final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes, callback, false);
-            try {
-                batch.append(timestamp, value, index, length);
-            } finally {
-                try {
-                    endAppend(queue);
-                } catch (Throwable noStack) {
-                    queue.lock.state = 0;
-                }
-            }
+            defer(copyOf(topic, partition, null, value, range, null), length, callback);
+        } else {
+            append(route(topic, partition, null, length, callback), null, value, range, null, callback);
         }
     }
 
-    private void appendNow(ProducerRecord record, int bytes, OffsetCallback callback) {
-        final long partition = partitionOf(record);
-        final byte[] key = record.key();
-        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(record.topic(), partition, key, keyHash, bytes, callback);
-        if (queue != null) {
-            final long timestamp = record.timestamp() != null ? record.timestamp() : epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes, callback, key != null);
+    /** Writes a record to its queue, unless {@link #route} has failed it. Waits for memory if necessary. */
+    private void append(
+            @Nullable PartitionQueue queue,
+            @Nullable Object key,
+            @Nullable Object value,
+            long range,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        if (queue == null) {
+            return;
+        }
+        final Long ownTimestamp = RecordContent.timestampOf(value);
+        final long timestamp = ownTimestamp != null ? ownTimestamp : epochClock.time();
+        final int bytes = (int) RecordContent.size(key, value, range, headers);
+        final BatchBuilder room = lockIfRoom(queue, bytes, callback, key != null);
+        final BatchBuilder batch = room != null ? room : awaitRoom(queue, bytes, callback, key != null);
+        try {
+            // Another thread may have ended the transaction meanwhile.
+            checkTransaction();
+            RecordContent.write(batch, timestamp, key, value, range, headers);
+            if (ownTimestamp != null) {
+                queue.onOwnTimestamp(timestamp);
+            }
+        } finally {
             try {
-                batch.append(timestamp, key, record.value(), record.headers());
-                if (record.timestamp() != null) {
-                    queue.onOwnTimestamp(timestamp);
-                }
-            } finally {
-                try {
-                    endAppend(queue);
-                } catch (Throwable noStack) {
-                    queue.lock.state = 0;
-                }
+                unlock(queue);
+            } catch (Throwable noStack) {
+                queue.lock.state = 0;
             }
         }
     }
 
     private static long partitionOf(ProducerRecord record) {
         return record.partition() == null ? BY_KEY : record.partition();
-    }
-
-    private static int length(byte @Nullable [] bytes) {
-        return bytes == null ? 0 : bytes.length;
     }
 
     /** Returns whether a callback's send must wait for metadata. Other threads wait here for such earlier sends. */
@@ -425,51 +330,60 @@ final class ClientProducer implements Producer {
                         || Math.max(0, partition) >= metadata.view().partitionCount(topic));
     }
 
-    private void defer(
+    private static ProducerRecord copyOf(
             String topic,
             long partition,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        final Integer explicit = partition == BY_KEY ? null : (int) partition;
-        defer(new ProducerRecord(topic, explicit, null, key, value, headers == null ? null : headers.copy()), callback);
+            @Nullable Object key,
+            @Nullable Object value,
+            long range,
+            @Nullable RecordHeaders headers) {
+        return new ProducerRecord(
+                topic,
+                partition == BY_KEY ? null : (int) partition,
+                RecordContent.timestampOf(value),
+                RecordContent.copy(key, WHOLE),
+                RecordContent.copy(value, range),
+                headers == null ? null : headers.copy());
     }
 
     /** The record must share no memory with the caller. */
-    private void defer(ProducerRecord record, OffsetCallback callback) {
+    private void defer(ProducerRecord record, int bytes, OffsetCallback callback) {
         Objects.requireNonNull(callback, "callback");
-        final int bytes = checkRecord(record.topic(), length(record.key()), length(record.value()), record.headers());
-        deferred.add(
-                record.topic(),
-                (int) Math.max(0, partitionOf(record)),
-                bytes,
-                (topic, partition, offset, failure) -> fail(callback, topic, Objects.requireNonNull(failure)),
-                () -> appendNow(record, bytes, callback));
+        checkRecord(record.topic(), bytes);
+        final long target = partitionOf(record);
+        final OffsetCallback onFailure =
+                (topic, partition, offset, failure) -> fail(callback, topic, Objects.requireNonNull(failure));
+        deferred.add(record.topic(), (int) Math.max(0, target), bytes, onFailure, () -> {
+            final PartitionQueue queue = route(record.topic(), target, record.key(), bytes, callback);
+            append(queue, record.key(), record, WHOLE, record.headers(), callback);
+        });
     }
 
-    /** Checks that a record can be accepted, and returns the size of its key, value and headers. */
-    private int checkRecord(String topic, int keyLength, int valueLength, @Nullable RecordHeaders headers) {
-        checkOpen();
+    private void checkTransaction() {
         final RuntimeException rejection = transactions == null ? null : transactions.rejectSend();
         if (rejection != null) {
             throw rejection;
         }
-        final int headersBytes = headers == null ? 0 : headers.sizeInBytes();
+    }
+
+    /** Checks that a record can be accepted whose key, value and headers have this size, and returns the size. */
+    private int checkRecord(String topic, long size) {
+        checkOpen();
+        checkTransaction();
         Objects.requireNonNull(topic, "topic");
-        final long size = (long) keyLength + valueLength + headersBytes;
         if (size > BatchLimit.HIGHEST_BYTES) {
             throw notSent(new IllegalArgumentException(
                     "record too large for any broker: topic=" + topic + ", sizeBytes=" + size
                             + ", batchBytesMax=" + pool.sizes().brokerLimitBytes() + ", highestBatchBytesMax="
                             + BatchLimit.HIGHEST_BYTES + "; send less in one record"));
         }
-        return keyLength + valueLength + headersBytes;
+        return (int) size;
     }
 
     /** Returns the record's queue. If the topic is unknown or denied, fails the callback and returns null. */
     private @Nullable PartitionQueue route(
-            String topic, long partition, @Nullable Object key, long keyHash, int bytes, OffsetCallback callback) {
+            String topic, long partition, @Nullable Object key, int bytes, OffsetCallback callback) {
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : RecordContent.hash(key);
         Objects.requireNonNull(callback, "callback");
         try {
             return findQueue(topic, partition, key, keyHash, bytes, callback);
@@ -522,20 +436,22 @@ final class ClientProducer implements Producer {
         callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, failure);
     }
 
-    /** Waits for memory if necessary. Returns with the queue locked until {@link #endAppend}. */
-    private BatchBuilder beginAppend(PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey) {
-        final BatchBuilder batch = queue.beginAppend(contentBytes, callback, hasKey, clock);
-        final BatchBuilder room = batch != null ? batch : awaitAppend(queue, contentBytes, callback, hasKey);
-        // Another thread may have ended the transaction meanwhile.
-        final RuntimeException rejection = transactions == null ? null : transactions.rejectSend();
-        if (rejection != null) {
-            endAppend(queue);
-            throw rejection;
+    /** Returns with the queue locked until {@link #unlock}, unless it returns null or throws. */
+    private @Nullable BatchBuilder lockIfRoom(
+            PartitionQueue queue, int bytes, OffsetCallback callback, boolean hasKey) {
+        BatchBuilder batch = null;
+        queue.lock.lockAmongMany();
+        try {
+            batch = queue.beginAppend(bytes, callback, hasKey, clock);
+            return batch;
+        } finally {
+            if (batch == null) {
+                queue.lock.state = 0;
+            }
         }
-        return room;
     }
 
-    private BatchBuilder awaitAppend(PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey) {
+    private BatchBuilder awaitRoom(PartitionQueue queue, int contentBytes, OffsetCallback callback, boolean hasKey) {
         Headroom.requireStack();
         try {
             final BatchBuilder batch = agent.isOwnThread() ? null : awaitTurn(queue, contentBytes, callback, hasKey);
@@ -569,7 +485,7 @@ final class ClientProducer implements Producer {
             hasTurn = queue.turn().tryLock(blockTimeoutNs, TimeUnit.NANOSECONDS);
             while (hasTurn) {
                 checkOpen();
-                final BatchBuilder batch = queue.beginAppend(contentBytes, callback, hasKey, clock);
+                final BatchBuilder batch = lockIfRoom(queue, contentBytes, callback, hasKey);
                 if (batch != null) {
                     return batch;
                 }
@@ -593,8 +509,10 @@ final class ClientProducer implements Producer {
     }
 
     /** Throws only if there is no stack for the unlock, which the caller must then do without a call. */
-    private void endAppend(PartitionQueue queue) {
-        if (queue.endAppend()) {
+    private void unlock(PartitionQueue queue) {
+        final boolean isFirst = queue.endAppend();
+        queue.lock.unlock();
+        if (isFirst) {
             lone.onNewBatch(queue);
         }
     }

@@ -25,7 +25,8 @@ record ConditionalBatch(
                 throw new IllegalArgumentException(
                         "a record names another topic or partition: " + where + ", record=" + record);
             }
-            bytes += sizeBound(record);
+            bytes += BatchBuilder.sizeBound(0, 0)
+                    + RecordContent.size(record.key(), record.value(), RecordContent.WHOLE, record.headers());
         }
         if (bytes > Compression.DECOMPRESSED_BYTES_MAX) {
             throw new IllegalArgumentException("records too large for one batch: " + where + ", sizeBytes=" + bytes
@@ -57,13 +58,6 @@ record ConditionalBatch(
     /** Idempotent. The batch must not be built or sent afterwards. */
     void free() {
         deallocator.run();
-    }
-
-    private static long sizeBound(ProducerRecord record) {
-        return BatchBuilder.sizeBound(
-                        record.key() == null ? 0 : record.key().length,
-                        record.value() == null ? 0 : record.value().length)
-                + (record.headers() == null ? 0 : record.headers().sizeInBytes());
     }
 
     @Override

@@ -9,13 +9,11 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.SafeDeque;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -157,28 +155,5 @@ final class DeferredSends {
         } catch (Throwable e) {
             LOG.warn("a send callback threw; the client continues: topic={}", LogText.escape(topic), e);
         }
-    }
-
-    static byte @Nullable [] copy(byte @Nullable [] source) {
-        return source == null ? null : source.clone();
-    }
-
-    static byte @Nullable [] copy(@Nullable ByteBuffer source) {
-        if (source == null) {
-            return null;
-        }
-        final byte[] copy = new byte[source.remaining()];
-        source.get(source.position(), copy);
-        return copy;
-    }
-
-    static byte @Nullable [] copy(@Nullable DirectBuffer source) {
-        return source == null ? null : copy(source, 0, source.capacity());
-    }
-
-    static byte[] copy(DirectBuffer source, int index, int length) {
-        final byte[] copy = new byte[length];
-        source.getBytes(index, copy);
-        return copy;
     }
 }

@@ -16,7 +16,7 @@ final class LateFailures {
     private long records;
     private long quietUntilNs;
 
-    void check(ProducerBatch batch, long nowNs) {
+    void check(BatchDelivery batch, long nowNs) {
         final TidemarkException failure = batch.unreportedFailure();
         if (failure != null) {
             if (records == 0) {

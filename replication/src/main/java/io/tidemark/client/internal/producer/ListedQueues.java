@@ -20,7 +20,7 @@ final class ListedQueues {
         PartitionQueue top;
         do {
             top = stack.get();
-            queue.nextListed(top);
+            queue.nextListed = top;
         } while (!stack.compareAndSet(top, queue));
         return true;
     }
@@ -37,8 +37,8 @@ final class ListedQueues {
         final int end = active.size();
         while (arriving != null) {
             active.add(end, arriving);
-            arriving.metadataMark(metadataMark);
-            arriving = arriving.nextListed();
+            arriving.metadataMark = metadataMark;
+            arriving = arriving.nextListed;
         }
     }
 }

@@ -87,7 +87,7 @@ final class LoneSends {
         if (leader == null || connection == null) {
             return false;
         }
-        if (queue.window().getFirst().onlyCallback() instanceof SendFuture future) {
+        if (queue.window().getFirst().records.onlyCallback() instanceof SendFuture future) {
             current = new Flight(future, queue, connection, leader.lastCorrelationId());
         }
         return true;

@@ -62,22 +62,26 @@ final class PartitionQueue {
     /** Like {@link #hasBatches}, for a batch that is ready or full. */
     private volatile boolean hasFullBatch;
 
-    private volatile int topicBytesMax = Integer.MAX_VALUE;
     private volatile boolean areLimitsKnown;
     private volatile boolean windowFull;
     private volatile boolean waitsAtPool;
-    private @Nullable PartitionQueue nextListed;
+
+    /** The link of the sender's stack of newly listed queues. Written by the thread that won {@link #list}. */
+    @Nullable
+    PartitionQueue nextListed;
 
     /** Set while the queue is in, or on its way to, the sender's list. */
     private final AtomicBoolean listed = new AtomicBoolean();
 
     // Client thread only, except that other threads read completedCount.
-    private final ArrayDeque<ProducerBatch> window = new ArrayDeque<>(WINDOW_MAX);
+    private final ArrayDeque<BatchDelivery> window = new ArrayDeque<>(WINDOW_MAX);
     private final LeaderRoute route = LeaderRoute.forWrites();
     private long sequenceTerm = -1;
     private int nextSequence;
-    private long metadataMark;
     private volatile long completedCount;
+
+    /** The {@link Metadata#mark} from when the queue last became active. */
+    long metadataMark;
 
     PartitionQueue(String topic, int partition, BatchPool pool, TopicBacklog backlog, long deliveryTimeoutNs) {
         this.topic = topic;
@@ -95,51 +99,37 @@ final class PartitionQueue {
         return partition;
     }
 
-    /** Sets the size to which the topic's settings limit a batch. Thread-safe. */
-    void topicBytesMax(int bytes) {
-        topicBytesMax = bytes;
-    }
-
     int topicBytesMax() {
-        return topicBytesMax;
+        return backlog.batchBytesMax;
     }
 
     /**
-     * Locks the queue and finds room for one record. Thread-safe.
+     * Finds room for one record. The caller holds the lock.
      *
      * @param contentBytes size of key, value and headers
      * @param callback of the record; dropped if no record is appended
      * @param clock read only when a batch is begun
-     * @return the builder to append the record to, after which {@link #endAppend} must be called in any case; null,
-     *     with the queue unlocked, if there is no memory or the queue is closed
+     * @return the builder to append the record to, after which {@link #endAppend} must be called in any case; null
+     *     if there is no memory or the queue is closed
      */
     @Nullable
     BatchBuilder beginAppend(int contentBytes, OffsetCallback callback, boolean hasKey, NanoClock clock) {
-        BatchBuilder builder = null;
-        lock.lockAmongMany();
-        try {
-            if (closed) {
-                return null;
-            }
-            ProducerBatch batch = open;
-            if (batch == null || !batch.hasRoomFor(contentBytes)) {
-                batch = makeRoom(contentBytes, clock);
-            }
-            builder = batch == null ? null : batch.beginAppend(callback, hasKey);
-            return builder;
-        } finally {
-            if (builder == null) {
-                lock.state = 0;
-            }
+        if (closed) {
+            return null;
         }
+        ProducerBatch batch = open;
+        if (batch == null || !batch.hasRoomFor(contentBytes)) {
+            batch = makeRoom(contentBytes, clock);
+        }
+        return batch == null ? null : batch.beginAppend(callback, hasKey);
     }
 
     /** Enlarges the open batch, or else begins the next. Returns null if there is no memory. */
     private @Nullable ProducerBatch makeRoom(int contentBytes, NanoClock clock) {
         // Also for the rest of this send, which must hand a new batch to the sender.
         Headroom.requireStack();
-        final int ordinaryBytes = pool.sizes().fillBytes(topicBytesMax, 1);
-        final int bytesMax = pool.sizes().fillBytes(topicBytesMax, growth());
+        final int ordinaryBytes = pool.sizes().fillBytes(topicBytesMax(), 1);
+        final int bytesMax = pool.sizes().fillBytes(topicBytesMax(), growth());
         int bytes = open == null ? Integer.MAX_VALUE : open.bytesNeededFor(contentBytes);
         final ProducerBatch batch;
         if (open != null && bytes <= bytesMax) {
@@ -221,15 +211,12 @@ final class PartitionQueue {
     }
 
     /**
-     * Unlocks the queue after {@link #beginAppend}. If this throws for lack of stack, the queue is consistent and still
-     * locked.
+     * Follows {@link #beginAppend} under the same lock. If this throws for lack of stack, the queue is consistent.
      *
      * @return whether the record is the first of its batch, which the sender must be told of
      */
     boolean endAppend() {
-        final boolean isFirst = isOpenNew && keepIfUsed(Objects.requireNonNull(open));
-        lock.unlock();
-        return isFirst;
+        return isOpenNew && keepIfUsed(Objects.requireNonNull(open));
     }
 
     private boolean keepIfUsed(ProducerBatch batch) {
@@ -276,7 +263,7 @@ final class PartitionQueue {
 
     /** Removes the next batch if it is full; otherwise returns null. */
     @Nullable
-    ProducerBatch takeFull() {
+    BatchDelivery takeFull() {
         if (!hasFullBatch) {
             return null;
         }
@@ -294,7 +281,7 @@ final class PartitionQueue {
      * @param createdUntilNs a partial batch is due if it was created at or before this time
      */
     @Nullable
-    ProducerBatch take(long createdUntilNs) {
+    BatchDelivery take(long createdUntilNs) {
         if (!hasBatches) {
             return null;
         }
@@ -310,7 +297,7 @@ final class PartitionQueue {
 
     /** Removes the next batch if it has expired or {@code all} is set; otherwise returns null. */
     @Nullable
-    ProducerBatch takeExpired(long nowNs, boolean all) {
+    BatchDelivery takeExpired(long nowNs, boolean all) {
         lock.lock();
         try {
             final ProducerBatch first = ready.isEmpty() ? open : ready.peekFirst();
@@ -323,7 +310,7 @@ final class PartitionQueue {
     /** Moves batches into the window, due or not, to fail them. Client thread only. */
     void fillWindow(long nowNs) {
         while (window.size() < WINDOW_MAX) {
-            final ProducerBatch next = takeExpired(nowNs, true);
+            final BatchDelivery next = takeExpired(nowNs, true);
             if (next == null) {
                 return;
             }
@@ -331,7 +318,7 @@ final class PartitionQueue {
         }
     }
 
-    private @Nullable ProducerBatch takeFirst() {
+    private @Nullable BatchDelivery takeFirst() {
         ProducerBatch first = ready.pollFirst();
         if (first == null && open != null) {
             first = open;
@@ -340,7 +327,7 @@ final class PartitionQueue {
         hasFullBatch = isOpenFull || !ready.isEmpty();
         hasBatches = open != null || !ready.isEmpty();
         windowFull = window.size() + 1 >= WINDOW_MAX;
-        return first;
+        return first == null ? null : first.delivery;
     }
 
     /** Rejects further records. */
@@ -393,16 +380,6 @@ final class PartitionQueue {
         return !hasBatches || !listed.compareAndSet(false, true);
     }
 
-    /** The link of the sender's stack of newly listed queues. Written by the thread that won {@link #list}. */
-    @Nullable
-    PartitionQueue nextListed() {
-        return nextListed;
-    }
-
-    void nextListed(@Nullable PartitionQueue next) {
-        nextListed = next;
-    }
-
     /**
      * Returns the creation time of the open batch, or {@code otherwise} if there is none, a full batch precedes it,
      * or waiting threads are filling it.
@@ -417,24 +394,15 @@ final class PartitionQueue {
         }
     }
 
-    /** Returns the {@link Metadata#mark} from when the queue last became active. Client thread only. */
-    long metadataMark() {
-        return metadataMark;
-    }
-
-    void metadataMark(long mark) {
-        metadataMark = mark;
-    }
-
     /** Returns the batches in flight, in send order. Client thread only. */
-    ArrayDeque<ProducerBatch> window() {
+    ArrayDeque<BatchDelivery> window() {
         return window;
     }
 
     /** Client thread only. */
     boolean hasBatchInFlight() {
-        for (ProducerBatch batch : window) {
-            if (batch.state() == ProducerBatch.State.IN_FLIGHT) {
+        for (BatchDelivery batch : window) {
+            if (batch.state() == BatchDelivery.State.IN_FLIGHT) {
                 return true;
             }
         }
@@ -443,7 +411,7 @@ final class PartitionQueue {
 
     /** Client thread only. */
     boolean hasUnknownOutcome() {
-        for (ProducerBatch batch : window) {
+        for (BatchDelivery batch : window) {
             if (batch.isOutcomeUnknown()) {
                 return true;
             }
@@ -452,9 +420,9 @@ final class PartitionQueue {
     }
 
     /** Whether all batches before this one in the window are done. Client thread only. */
-    boolean isFirstUnsettled(ProducerBatch batch) {
-        for (ProducerBatch earlier : window) {
-            if (earlier == batch || earlier.state() != ProducerBatch.State.DONE) {
+    boolean isFirstUnsettled(BatchDelivery batch) {
+        for (BatchDelivery earlier : window) {
+            if (earlier == batch || earlier.state() != BatchDelivery.State.DONE) {
                 return earlier == batch;
             }
         }
@@ -463,8 +431,8 @@ final class PartitionQueue {
 
     /** Invokes, in order, the callbacks of batches on their way to a confirmed leader. Client thread only. */
     void reportInFlight(ClientAgent agent) {
-        for (ProducerBatch batch : window) {
-            if (!route.isConfirmed() || batch.state() != ProducerBatch.State.IN_FLIGHT) {
+        for (BatchDelivery batch : window) {
+            if (!route.isConfirmed() || batch.state() != BatchDelivery.State.IN_FLIGHT) {
                 return;
             }
             batch.report(topic, partition, agent);
@@ -491,11 +459,11 @@ final class PartitionQueue {
     }
 
     /** Counts a batch's records as completed, and gives up its memory. Client thread only. */
-    void completed(ProducerBatch batch) {
+    void completed(BatchDelivery batch) {
         final long before = completedCount;
-        hold(-batch.capacity());
+        hold(-batch.records.capacity());
         completedCount = before + batch.recordCount();
         windowFull = false;
-        batch.release(pool);
+        batch.records.release();
     }
 }

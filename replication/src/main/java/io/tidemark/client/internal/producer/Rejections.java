@@ -17,16 +17,17 @@ final class Rejections {
     private Rejections() {}
 
     /** Fails the records that caused a rejection, so that the others are sent again, or else the whole batch. */
-    static void apply(PartitionQueue queue, ProducerBatch batch, ErrorCode code, String text, Frame reply) {
+    static void apply(PartitionQueue queue, BatchDelivery batch, ErrorCode code, String text, Frame reply) {
         final String reason = text.isEmpty() ? code.text() : text;
         final boolean maybeStored = batch.maybeStored();
+        final int count = batch.records.recordCount();
         List<RecordError> invalid =
-                RecordError.decode(reply.buffer(), reply.payloadIndex(), reply.payloadLength(), batch.sentCount());
-        if (invalid.stream().anyMatch(error -> error.index() < 0 || error.index() >= batch.sentCount())) {
+                RecordError.decode(reply.buffer(), reply.payloadIndex(), reply.payloadLength(), count);
+        if (invalid.stream().anyMatch(error -> error.index() < 0 || error.index() >= count)) {
             invalid = List.of();
         }
         if (invalid.isEmpty() && code == ErrorCode.INVALID_REQUEST && text.contains("field=key")) {
-            invalid = withoutKey(batch);
+            invalid = withoutKey(batch.records);
         }
         final boolean isOfRecords =
                 !invalid.isEmpty() || code == ErrorCode.INVALID_TIMESTAMP || code == ErrorCode.BATCH_TOO_LARGE;
@@ -41,12 +42,14 @@ final class Rejections {
     private static List<RecordError> withoutKey(ProducerBatch batch) {
         final List<RecordError> found = new ArrayList<>();
         final int[] index = {0};
-        new RecordBatch().wrap(batch.buffer(), 0, batch.length()).summarizeRecords((timestamp, hasKey, bytes) -> {
-            if (!hasKey) {
-                found.add(new RecordError(index[0], RecordError.NO_KEY));
-            }
-            index[0]++;
-        });
+        new RecordBatch()
+                .wrap(batch.builder.buffer(), 0, batch.length())
+                .summarizeRecords((timestamp, hasKey, bytes) -> {
+                    if (!hasKey) {
+                        found.add(new RecordError(index[0], RecordError.NO_KEY));
+                    }
+                    index[0]++;
+                });
         return found;
     }
 

@@ -38,11 +38,12 @@ final class Retries {
     }
 
     /** A new leader is found within moments; missing replicas and internal errors can last, so those back off. */
-    long pauseNs(ProducerBatch batch, ErrorCode code, long nowNs) {
+    long pauseNs(BatchDelivery batch, ErrorCode code, long nowNs) {
         if (code != ErrorCode.NOT_ENOUGH_REPLICAS && code != ErrorCode.INTERNAL) {
             return isLimited ? LIMITED_RETRY_PAUSE_NS : RETRY_PAUSE_NS;
         }
-        return Math.max(RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.createdNs()) / AGE_PER_PAUSE));
+        return Math.max(
+                RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.records.createdNs()) / AGE_PER_PAUSE));
     }
 
     /** Returns how long before its deadline a batch fails while the broker waits for the application's pool. */
@@ -52,7 +53,7 @@ final class Retries {
     }
 
     /** Returns the failure of a batch that has reached {@code limit}. */
-    TidemarkException undelivered(PartitionQueue queue, ProducerBatch batch, String why, String limit, long nowNs) {
+    TidemarkException undelivered(PartitionQueue queue, BatchDelivery batch, String why, String limit, long nowNs) {
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
                 + batch.recordCount() + ", " + limit + ", lastFailure="
                 + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
@@ -70,7 +71,7 @@ final class Retries {
             return new NotEnoughReplicasException("not stored, too few replicas were in sync: " + where);
         }
         final String outcome =
-                Deadlines.passed(nowNs, batch.deadlineNs()) ? "not stored in time" : "not stored, " + why;
+                Deadlines.passed(nowNs, batch.records.deadlineNs()) ? "not stored in time" : "not stored, " + why;
         return new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, outcome + ": " + where, false);
     }
 

@@ -241,9 +241,9 @@ final class Sender {
         }
         int sent = 0;
         boolean isCompressing = false;
-        final ArrayDeque<ProducerBatch> window = queue.window();
-        for (ProducerBatch batch : window) {
-            if (batch.state() == ProducerBatch.State.TO_SEND && maySendAgain(batch)) {
+        final ArrayDeque<BatchDelivery> window = queue.window();
+        for (BatchDelivery batch : window) {
+            if (batch.state() == BatchDelivery.State.TO_SEND && maySendAgain(batch)) {
                 if (!Deadlines.passed(nowNs, batch.retryAtNs()) || !maySend(queue, connection)) {
                     return sent;
                 }
@@ -261,7 +261,7 @@ final class Sender {
         }
         while (window.size() < PartitionQueue.WINDOW_MAX && identity.isReady() && maySend(queue, connection)) {
             final boolean holdsPartial = isCompressing || (hasBacklog && !window.isEmpty());
-            final ProducerBatch batch = holdsPartial ? queue.takeFull() : queue.take(nowNs - lingerNow());
+            final BatchDelivery batch = holdsPartial ? queue.takeFull() : queue.take(nowNs - lingerNow());
             if (batch == null) {
                 if (!holdsPartial) {
                     noteLinger(queue);
@@ -270,10 +270,10 @@ final class Sender {
             }
             window.addLast(batch);
             if (transactions != null) {
-                batch.markTransactional();
+                batch.records.builder.transactional(true);
             }
             if (compression != null) {
-                batch.compress(compression);
+                batch.records.compress(compression);
             }
             isCompressing = isCompressing || !sendFirstTime(queue, batch, connection);
             sent++;
@@ -284,15 +284,15 @@ final class Sender {
         return sent;
     }
 
-    private boolean holdsBackOthers(ProducerBatch batch) {
+    private boolean holdsBackOthers(BatchDelivery batch) {
         return batch.goesAlone() && !identity.isIdempotent();
     }
 
     /** Sends or fails a batch, or returns false while it must wait. A failure affects its records only. */
-    private boolean sendFirstTime(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
+    private boolean sendFirstTime(PartitionQueue queue, BatchDelivery batch, BrokerConnection connection) {
         batch.writePart();
         if (compression != null) {
-            final Compressors.Job job = batch.compress(compression);
+            final Compressors.Job job = batch.records.compress(compression);
             if (!job.isDone()) {
                 return false;
             }
@@ -303,12 +303,12 @@ final class Sender {
                 return true;
             }
         }
+        final int bytes = batch.records.length();
         // Up to the broker's limit, the leader applies the topic's limit to each record of a batch.
-        if (batch.length() > Math.min(connection.batchBytesMax(), queue.topicBytesMax())) {
+        if (bytes > Math.min(connection.batchBytesMax(), queue.topicBytesMax())) {
             final BatchSizeLimit limit =
                     TopicBatchLimit.on(connection, metadata.view().topic(queue.topic()));
-            if (batch.length() > limit.bytes()
-                    && (batch.sentCount() == 1 || batch.length() > connection.batchBytesMax())) {
+            if (bytes > limit.bytes() && (batch.records.recordCount() == 1 || bytes > connection.batchBytesMax())) {
                 return failTooLarge(queue, batch, limit);
             }
         }
@@ -317,7 +317,8 @@ final class Sender {
         }
         batch.seal();
         if (!identity.isIdempotent()) {
-            batch.goesAlone(Rejections.isLikely(queue, batch, metadata.view().topic(queue.topic()), epochClock.time()));
+            batch.goesAlone(
+                    Rejections.isLikely(queue, batch.records, metadata.view().topic(queue.topic()), epochClock.time()));
         }
         send(queue, batch, connection);
         return true;
@@ -333,14 +334,14 @@ final class Sender {
      * as sent. Returns false while the batch must wait for its next part, or for a refresh of the metadata, because the
      * topic's limit may have been raised.
      */
-    private boolean failTooLarge(PartitionQueue queue, ProducerBatch batch, BatchSizeLimit limit) {
+    private boolean failTooLarge(PartitionQueue queue, BatchDelivery batch, BatchSizeLimit limit) {
         if (metadata.refreshesSince(batch.tooLargeSince(metadata.mark())) == 0) {
             metadata.refresh();
             return false;
         }
         final String text = "record too large: topic=" + queue.topic() + ", partition=" + queue.partition()
-                + ", records=" + batch.sentCount() + ", sizeBytes=" + batch.length() + ", batchBytesMax="
-                + limit.bytes() + ", " + limit.advice();
+                + ", records=" + batch.records.recordCount() + ", sizeBytes=" + batch.records.length()
+                + ", batchBytesMax=" + limit.bytes() + ", " + limit.advice();
         final boolean maybeStored = batch.maybeStored();
         final BiFunction<ErrorCode, String, TidemarkException> failure =
                 (code, why) -> new TidemarkException(code, why, null, maybeStored);
@@ -351,7 +352,7 @@ final class Sender {
             batch.fail(failure.apply(ErrorCode.BATCH_TOO_LARGE, text));
         }
         gap(batch);
-        return batch.state() == ProducerBatch.State.DONE;
+        return batch.state() == BatchDelivery.State.DONE;
     }
 
     private long lingerNow() {
@@ -371,34 +372,33 @@ final class Sender {
         }
     }
 
-    private boolean maySendAgain(ProducerBatch batch) {
+    private boolean maySendAgain(BatchDelivery batch) {
         return identity.isReady() || (identity.isDraining() && batch.maybeStored());
     }
 
-    private void stamp(PartitionQueue queue, ProducerBatch batch) {
-        final InitProducerIdCall.Granted granted = identity.granted();
+    private void stamp(PartitionQueue queue, BatchDelivery batch) {
         final int sequence = identity.isIdempotent() ? queue.takeSequences(identity.term(), batch.openCount()) : -1;
-        batch.stamp(granted.producerId(), granted.producerEpoch(), sequence);
+        batch.stamp(identity.granted(), sequence);
     }
 
     private void restamp() {
         for (PartitionQueue queue : active) {
-            for (ProducerBatch batch : queue.window()) {
-                if (batch.state() == ProducerBatch.State.TO_SEND && batch.isStamped()) {
+            for (BatchDelivery batch : queue.window()) {
+                if (batch.state() == BatchDelivery.State.TO_SEND && batch.isStamped()) {
                     stamp(queue, batch);
                 }
             }
         }
     }
 
-    private void send(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
+    private void send(PartitionQueue queue, BatchDelivery batch, BrokerConnection connection) {
         final UUID topicId = queue.route().topicId();
         if (topicId == null) {
             throw new IllegalStateException("leader known without topic: topic=" + queue.topic());
         }
         final long correlationId = connection.nextCorrelationId();
         // Shorter than the client's timeout, so that the broker's timeout reply arrives before the client disconnects.
-        final long leftNs = Math.min(requestTimeoutNs / 4 * 3, Deadlines.left(nowNs, batch.deadlineNs()));
+        final long leftNs = Math.min(requestTimeoutNs / 4 * 3, Deadlines.left(nowNs, batch.records.deadlineNs()));
         writer.produceRequest()
                 .correlationId(correlationId)
                 .topicIdHigh(topicId.getMostSignificantBits())
@@ -416,30 +416,31 @@ final class Sender {
             agent.metrics().onSendRetried();
         }
         final Attempt attempt = new Attempt(queue, batch);
+        batch.markSent(attempt);
         connection.request(
                 correlationId,
                 writer,
-                batch.buffer(),
-                batch.length(),
+                batch.records.builder.buffer(),
+                batch.records.length(),
                 Deadlines.after(nowNs, requestTimeoutNs),
                 attempt);
     }
 
     private int expire(PartitionQueue queue) {
         int work = 0;
-        ProducerBatch expired;
+        BatchDelivery expired;
         final boolean wasGone = metadata.isGone(queue.topic());
-        final boolean isGone = wasGone && metadata.refreshesSince(queue.metadataMark()) > 0;
+        final boolean isGone = wasGone && metadata.refreshesSince(queue.metadataMark) > 0;
         if (wasGone) {
             // The topic may have been recreated.
             metadata.refresh();
         }
         final long earlyNs = agent.cluster().brokerWaitsForPool() ? Retries.earlyForPoolNs(config) : 0;
         do {
-            for (ProducerBatch batch : queue.window()) {
-                final boolean isOver = Deadlines.passed(nowNs + earlyNs, batch.deadlineNs())
-                        || (isGone && batch.state() == ProducerBatch.State.TO_SEND);
-                if (batch.state() != ProducerBatch.State.DONE && isOver) {
+            for (BatchDelivery batch : queue.window()) {
+                final boolean isOver = Deadlines.passed(nowNs + earlyNs, batch.records.deadlineNs())
+                        || (isGone && batch.state() == BatchDelivery.State.TO_SEND);
+                if (batch.state() != BatchDelivery.State.DONE && isOver) {
                     failUndelivered(
                             queue,
                             batch,
@@ -466,7 +467,7 @@ final class Sender {
         if (failure == null && metadata.isDenied(queue.topic())) {
             // The cached leader may be gone, so no reply would report the denial.
             metadata.refresh();
-            if (metadata.refreshesSince(queue.metadataMark()) > 0) {
+            if (metadata.refreshesSince(queue.metadataMark) > 0) {
                 failure = metadata.denial(Right.WRITE, ResourceType.TOPIC, queue.topic());
             }
         }
@@ -474,8 +475,8 @@ final class Sender {
             return 0;
         }
         queue.fillWindow(nowNs);
-        for (ProducerBatch batch : queue.window()) {
-            if (batch.state() == ProducerBatch.State.TO_SEND) {
+        for (BatchDelivery batch : queue.window()) {
+            if (batch.state() == BatchDelivery.State.TO_SEND) {
                 batch.fail(batch.maybeStored() ? failure.withUnknownOutcome() : failure);
                 gap(batch);
             }
@@ -483,7 +484,7 @@ final class Sender {
         return complete(queue);
     }
 
-    private void failUndelivered(PartitionQueue queue, ProducerBatch batch, String why, String limit) {
+    private void failUndelivered(PartitionQueue queue, BatchDelivery batch, String why, String limit) {
         batch.fail(retries.undelivered(queue, batch, why, limit, nowNs));
         gap(batch);
     }
@@ -493,15 +494,15 @@ final class Sender {
     }
 
     /** A batch that had sequences and is not known to be stored leaves a gap that only a new epoch can close. */
-    private void gap(ProducerBatch batch) {
-        if (batch.baseSequence() >= 0 && batch.state() == ProducerBatch.State.DONE && batch.failedCount() > 0) {
+    private void gap(BatchDelivery batch) {
+        if (batch.baseSequence() >= 0 && batch.state() == BatchDelivery.State.DONE && batch.failedCount() > 0) {
             identity.raiseEpoch(false);
         }
     }
 
     private int complete(PartitionQueue queue) {
         int count = 0;
-        while (!queue.window().isEmpty() && queue.window().getFirst().state() == ProducerBatch.State.DONE) {
+        while (!queue.window().isEmpty() && queue.window().getFirst().state() == BatchDelivery.State.DONE) {
             completeFirst(queue);
             count++;
         }
@@ -509,7 +510,7 @@ final class Sender {
     }
 
     private void completeFirst(PartitionQueue queue) {
-        final ProducerBatch first = queue.window().getFirst();
+        final BatchDelivery first = queue.window().getFirst();
         final TidemarkException failure = transactions == null ? null : first.firstFailure();
         if (transactions != null && failure != null) {
             transactions.onSendFailed(failure);
@@ -519,7 +520,7 @@ final class Sender {
             first.countIn(agent.metrics(), nowNs);
             lateFailures.check(first, nowNs);
         } finally {
-            first.complete(queue.topic(), queue.partition(), agent);
+            first.report(queue.topic(), queue.partition(), agent);
             queue.completed(first);
             flushes.onProgress();
         }
@@ -538,8 +539,8 @@ final class Sender {
     private int failBatches(PartitionQueue queue, TidemarkException failure) {
         for (int total = 0, count; ; total += count) {
             queue.fillWindow(nowNs);
-            for (ProducerBatch left : queue.window()) {
-                if (left.state() != ProducerBatch.State.DONE) {
+            for (BatchDelivery left : queue.window()) {
+                if (left.state() != BatchDelivery.State.DONE) {
                     left.fail(left.isOutcomeUnknown() ? failure.withUnknownOutcome() : failure);
                 }
             }
@@ -550,7 +551,7 @@ final class Sender {
         }
     }
 
-    private void onReply(PartitionQueue queue, ProducerBatch batch, Frame frame) {
+    private void onReply(PartitionQueue queue, BatchDelivery batch, Frame frame) {
         final ProduceReplyDecoder reply =
                 reader.produceReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
@@ -580,7 +581,7 @@ final class Sender {
         }
     }
 
-    private void retry(ProducerBatch batch, ErrorCode code, String text, boolean stored) {
+    private void retry(BatchDelivery batch, ErrorCode code, String text, boolean stored) {
         batch.retry(
                 code,
                 code + ": " + (text.isEmpty() ? code.text() : text),
@@ -590,13 +591,13 @@ final class Sender {
     }
 
     /** Applies the retry limit. Rejected sequences do not count: another batch or an expired id causes them. */
-    private void checkRetries(PartitionQueue queue, ProducerBatch batch) {
+    private void checkRetries(PartitionQueue queue, BatchDelivery batch) {
         if (batch.countFailure() > config.retries()) {
             failUndelivered(queue, batch, "the retry limit was reached", "retries=" + config.retries());
         }
     }
 
-    private void onSequenceRejected(PartitionQueue queue, ProducerBatch batch, ErrorCode code, String text) {
+    private void onSequenceRejected(PartitionQueue queue, BatchDelivery batch, ErrorCode code, String text) {
         if (transactions != null && queue.isFirstUnsettled(batch)) {
             batch.fail(new TidemarkException(code, text, null, batch.maybeStored()));
         } else if (queue.isFirstUnsettled(batch) || identity.isDraining()) {
@@ -607,7 +608,7 @@ final class Sender {
             }
             identity.raiseEpoch(code == ErrorCode.STALE_PRODUCER_EPOCH);
         }
-        if (batch.state() != ProducerBatch.State.DONE) {
+        if (batch.state() != BatchDelivery.State.DONE) {
             retry(batch, code, text, false);
         }
     }
@@ -615,18 +616,16 @@ final class Sender {
     /** One send of a batch, waiting for its reply. */
     private final class Attempt implements ReplyHandler {
         private final PartitionQueue queue;
-        private final ProducerBatch batch;
-        private final long attempt;
+        private final BatchDelivery batch;
 
-        Attempt(PartitionQueue queue, ProducerBatch batch) {
+        Attempt(PartitionQueue queue, BatchDelivery batch) {
             this.queue = queue;
             this.batch = batch;
-            this.attempt = batch.markSent();
         }
 
         @Override
         public void onReply(Frame frame) {
-            if (batch.isAwaiting(attempt)) {
+            if (batch.isAwaiting(this)) {
                 Sender.this.onReply(queue, batch, frame);
             }
         }
@@ -638,7 +637,7 @@ final class Sender {
 
         @Override
         public void onLost(String reason) {
-            if (batch.isAwaiting(attempt)) {
+            if (batch.isAwaiting(this)) {
                 queue.route().isConfirmed(false);
                 batch.retry(ErrorCode.REQUEST_TIMED_OUT, reason, true, nowNs);
                 checkRetries(queue, batch);

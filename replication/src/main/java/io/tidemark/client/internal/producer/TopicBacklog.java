@@ -3,7 +3,10 @@ package io.tidemark.client.internal.producer;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The buffer memory that a topic's incomplete batches hold. It changes per batch, not per record. Thread-safe. */
+/**
+ * The buffer memory that a topic's incomplete batches hold, and that each may hold. It changes per batch, not per
+ * record. Thread-safe.
+ */
 final class TopicBacklog {
     /** Fewer partitions fill their batches without long turns, and a few stalled ones say nothing about the sender. */
     private static final int BUSY_MIN = 4;
@@ -20,6 +23,9 @@ final class TopicBacklog {
     private final long bytesMin;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicInteger busy = new AtomicInteger();
+
+    /** The size to which the topic's settings limit a batch. */
+    volatile int batchBytesMax = Integer.MAX_VALUE;
 
     TopicBacklog(BatchPool pool) {
         this.pool = pool;

@@ -7,11 +7,12 @@ import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.log.BatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +36,10 @@ final class TopicQueues {
     private final AtomicLong turn;
 
     private final long turnPerByte;
-    private volatile AtomicReferenceArray<PartitionQueue> queues = new AtomicReferenceArray<>(0);
+    /** Replaced as a whole; no element changes after the array is published. */
+    private volatile PartitionQueue[] queues = {};
+
     private volatile @Nullable Choice choice;
-    private int topicBytesMax = Integer.MAX_VALUE;
 
     /** The seed selects the first partition for records without a key, so that short-lived producers use them all. */
     TopicQueues(String topic, BatchPool pool, long deliveryTimeoutNs, long seed) {
@@ -52,19 +54,13 @@ final class TopicQueues {
 
     /** The queue of the partition that a key with this {@link Murmur2} hash selects. */
     PartitionQueue byKeyHash(MetadataSnapshot view, int hash) {
-        final int count = choice(view).partitionCount;
-        if (count == 0) {
-            throw noPartitions();
-        }
+        final int count = withPartitions(view).partitionCount;
         return queue(Murmur2.partition(hash, count));
     }
 
     /** The queue that the application's partitioner selects for a key, which is an array or a buffer. */
     PartitionQueue byPartitioner(MetadataSnapshot view, Partitioner partitioner, @Nullable Object key) {
-        final int count = choice(view).partitionCount;
-        if (count == 0) {
-            throw noPartitions();
-        }
+        final int count = withPartitions(view).partitionCount;
         final int partition;
         if (key == null || key instanceof byte[]) {
             partition = partitioner.partition(topic, (byte[]) key, count);
@@ -84,10 +80,7 @@ final class TopicQueues {
      * turn is measured in bytes: if it lasted until its batch is sent, slow partitions would get the most records.
      */
     PartitionQueue next(MetadataSnapshot view, int contentBytes) {
-        final Choice known = choice(view);
-        if (known.partitionCount == 0) {
-            throw noPartitions();
-        }
+        final Choice known = withPartitions(view);
         if (known.partitionCount == 1) {
             return queue(0);
         }
@@ -137,9 +130,13 @@ final class TopicQueues {
                 + "; the record was not sent";
     }
 
-    private IllegalArgumentException noPartitions() {
-        return new IllegalArgumentException(
-                "topic without partitions: topic=" + topic + ", partitionCount=0; the record was not sent");
+    private Choice withPartitions(MetadataSnapshot view) {
+        final Choice known = choice(view);
+        if (known.partitionCount == 0) {
+            throw new IllegalArgumentException(
+                    "topic without partitions: topic=" + topic + ", partitionCount=0; the record was not sent");
+        }
+        return known;
     }
 
     private Choice choice(MetadataSnapshot view) {
@@ -157,58 +154,33 @@ final class TopicQueues {
                         .map(PartitionDescription::partition)
                         .toList();
         if (description != null) {
-            limitBatches(TopicBatchLimit.fillBytes(description));
+            backlog.batchBytesMax = TopicBatchLimit.fillBytes(description);
         }
         final Choice fresh = new Choice(view, count, withLeader);
         choice = fresh;
         return fresh;
     }
 
-    private synchronized void limitBatches(int bytes) {
-        topicBytesMax = bytes;
-        for (int i = 0; i < queues.length(); i++) {
-            queues.get(i).topicBytesMax(topicBytesMax);
-        }
-    }
-
     private PartitionQueue queue(int partition) {
-        final AtomicReferenceArray<PartitionQueue> known = queues;
-        if (partition < known.length()) {
-            return known.get(partition);
-        }
-        return grow(partition + 1);
+        final PartitionQueue[] known = queues;
+        return partition < known.length ? known[partition] : grow(partition + 1);
     }
 
     /** Synchronized so that each partition gets exactly one queue. Runs once per partition. */
     private synchronized PartitionQueue grow(int count) {
-        final AtomicReferenceArray<PartitionQueue> known = queues;
-        if (count > known.length()) {
-            final AtomicReferenceArray<PartitionQueue> grown = new AtomicReferenceArray<>(count);
-            for (int i = 0; i < count; i++) {
-                grown.set(
-                        i,
-                        i < known.length()
-                                ? known.get(i)
-                                : new PartitionQueue(topic, i, pool, backlog, deliveryTimeoutNs));
-                grown.get(i).topicBytesMax(topicBytesMax);
+        if (count > queues.length) {
+            final PartitionQueue[] grown = Arrays.copyOf(queues, count);
+            for (int i = queues.length; i < count; i++) {
+                grown[i] = new PartitionQueue(topic, i, pool, backlog, deliveryTimeoutNs);
             }
             queues = grown;
         }
-        return queues.get(count - 1);
-    }
-
-    void addTo(Collection<PartitionQueue> all) {
-        final AtomicReferenceArray<PartitionQueue> known = queues;
-        for (int i = 0; i < known.length(); i++) {
-            all.add(known.get(i));
-        }
+        return queues[count - 1];
     }
 
     /** Adds the queues that may have incomplete sends. */
     void addBusyTo(Collection<PartitionQueue> busy) {
-        final AtomicReferenceArray<PartitionQueue> known = queues;
-        for (int i = 0; i < known.length(); i++) {
-            final PartitionQueue queue = known.get(i);
+        for (PartitionQueue queue : queues) {
             if (!queue.isIdle()) {
                 busy.add(queue);
             }
@@ -217,7 +189,7 @@ final class TopicQueues {
 
     static List<PartitionQueue> allOf(Collection<TopicQueues> topics) {
         final List<PartitionQueue> all = new ArrayList<>();
-        topics.forEach(queues -> queues.addTo(all));
+        topics.forEach(topic -> Collections.addAll(all, topic.queues));
         return all;
     }
 }

@@ -64,8 +64,8 @@ class BatchGrowthTest {
     /** Completes all batches and returns their lengths. */
     private static List<Integer> drain(PartitionQueue queue) {
         List<Integer> lengths = new ArrayList<>();
-        for (ProducerBatch batch = queue.take(0); batch != null; batch = queue.take(0)) {
-            lengths.add(batch.length());
+        for (BatchDelivery batch = queue.take(0); batch != null; batch = queue.take(0)) {
+            lengths.add(batch.records.length());
             queue.completed(batch);
         }
         return lengths;
@@ -107,8 +107,9 @@ class BatchGrowthTest {
             int expectedKib, boolean mayGrow, int bufferKib, int brokerLimit, int segmentBytes, boolean areKnown) {
         limit.report(1, brokerLimit);
         pool = pool(bufferKib, mayGrow);
-        PartitionQueue queue = queue();
-        queue.topicBytesMax(segmentBytes);
+        TopicBacklog backlog = new TopicBacklog(pool);
+        backlog.batchBytesMax = segmentBytes;
+        PartitionQueue queue = new PartitionQueue("t", 0, pool, backlog, 1);
         queue.areLimitsKnown(areKnown);
         int ordinaryKib = Math.min(64, expectedKib);
         IntStream.range(0, 3000).forEach(i -> append(queue));
@@ -123,7 +124,9 @@ class BatchGrowthTest {
         append(queue);
         assertNull(queue.takeFull());
         IntStream.range(0, 10_000).forEach(i -> append(queue));
-        assertEquals(expectedKib, kibOf(Objects.requireNonNull(queue.takeFull()).length()));
+        assertEquals(
+                expectedKib,
+                kibOf(Objects.requireNonNull(queue.takeFull()).records.length()));
     }
 
     @Test
