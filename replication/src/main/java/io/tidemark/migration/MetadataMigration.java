@@ -4,6 +4,8 @@ import io.tidemark.metadata.MoveRecord;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.LiveMove;
 import io.tidemark.move.MoveSteps;
+import io.tidemark.move.StoreContents;
+import io.tidemark.move.StoreFence;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.UUID;
@@ -34,13 +36,10 @@ public final class MetadataMigration {
     public static MetadataSnapshot move(MetadataStore from, MetadataStore to, MigrationOptions options) {
         options.report("reading " + from);
         StoreContents source = from.read();
-        MetadataSnapshot snapshot = source.snapshot();
+        MetadataSnapshot snapshot = MetadataSnapshot.of(source);
         String clusterId = SnapshotValidator.checkClusterId(snapshot.clusterId());
-        try {
-            source.requireStoppedBrokers();
-        } catch (MigrationException running) {
-            throw new MigrationException(running.getMessage() + "; or move them while they run, with --live", running);
-        }
+        source.requireStoppedBrokers(
+                running -> new MigrationException(running + "; or move them while they run, with --live"));
         StoreContents target = to.read();
         boolean sameCluster = target.clusterId().equals(source.clusterId());
         Optional<String> unfinishedMove = target.marker()
@@ -54,14 +53,14 @@ public final class MetadataMigration {
             StoreMarker marker = source.marker().get();
             if (marker.moved() && sameCluster && target.marker().isEmpty()) {
                 options.report("nothing to do: the cluster was already moved to " + marker.peer());
-                return target.snapshot();
+                return MetadataSnapshot.of(target);
             }
             // Any target but the one that was reserved would become a second usable copy.
             if (!marker.moved() || !unfinishedMove.equals(Optional.of(marker.operation()))) {
-                throw fenced(from, marker);
+                throw new MigrationException(source.fenced());
             }
-        } else if (sameCluster ? target.marker().isEmpty() : !target.isEmpty()) {
-            throw notEmpty(target, "choose an unused path");
+        } else if (!target.isTargetFor(clusterId)) {
+            throw new MigrationException(target.notEmpty("choose an unused path"));
         }
         if (options.dryRun()) {
             return snapshot;
@@ -69,19 +68,18 @@ public final class MetadataMigration {
 
         // The target comes first: if it is not writable or cannot hold the keys, the source stays usable.
         String operation = unfinishedMove.orElseGet(() -> UUID.randomUUID().toString());
-        StoreFence fence = StoreFence.install(
-                to, target, new StoreMarker(StoreMarker.Kind.IMPORTING, clusterId, operation, from.toString()));
+        StoreFence fence =
+                to.fence(target, new StoreMarker(StoreMarker.Kind.IMPORTING, clusterId, operation, from.toString()));
         options.report("reserved " + to);
-        SnapshotWriter writer = new SnapshotWriter(to, fence, options);
-        writer.copy(snapshot);
-        StoreFence.install(from, source, new StoreMarker(StoreMarker.Kind.MOVED, clusterId, operation, to.toString()));
+        to.await(store -> fence.copy(store, snapshot.entries(), options::report));
+        from.fence(source, new StoreMarker(StoreMarker.Kind.MOVED, clusterId, operation, to.toString()));
         options.report("brokers can no longer use " + from);
 
         // A broker may have started and stopped between the first read and the fence.
         StoreContents latest = from.read();
-        latest.requireStoppedBrokers();
-        MetadataSnapshot moved = latest.snapshot();
-        writer.write(moved);
+        latest.requireStoppedBrokers(MigrationException::new);
+        MetadataSnapshot moved = MetadataSnapshot.of(latest);
+        to.await(store -> fence.copyAndRemove(store, moved.entries(), options::report));
         return moved;
     }
 
@@ -107,7 +105,7 @@ public final class MetadataMigration {
             LiveMove move = new LiveMove(source, target, new SecureRandom(), options::report);
             return (options.dryRun() ? move.check() : move.run()).thenApply(done -> true);
         });
-        return (options.dryRun() ? from : to).read().snapshot();
+        return MetadataSnapshot.of((options.dryRun() ? from : to).read());
     }
 
     /**
@@ -134,7 +132,7 @@ public final class MetadataMigration {
             throw new MigrationException("the move is committed and cannot be aborted: store=" + from + ", movedTo="
                     + marker.peer() + "; repeat the move to finish it, and then move back");
         });
-        SnapshotValidator.checkClusterId(after.snapshot().clusterId());
+        SnapshotValidator.checkClusterId(MetadataSnapshot.of(after).clusterId());
         return isInProgress;
     }
 
@@ -161,9 +159,9 @@ public final class MetadataMigration {
     public static MetadataSnapshot exportSnapshot(MetadataStore from, boolean allowMoved) {
         StoreContents source = from.read();
         source.marker().filter(marker -> !(allowMoved && marker.moved())).ifPresent(marker -> {
-            throw fenced(from, marker);
+            throw new MigrationException(source.fenced());
         });
-        MetadataSnapshot snapshot = source.snapshot();
+        MetadataSnapshot snapshot = MetadataSnapshot.of(source);
         SnapshotValidator.checkClusterId(snapshot.clusterId());
         return snapshot;
     }
@@ -183,24 +181,15 @@ public final class MetadataMigration {
             StoreMarker marker = target.marker().get();
             if (!marker.operation().equals(StoreMarker.IMPORT)
                     || !marker.clusterId().equals(snapshot.clusterId())) {
-                throw fenced(to, marker);
+                throw new MigrationException(target.fenced());
             }
-        } else if (target.clusterId().isPresent() && target.snapshot().equals(snapshot)) {
+        } else if (target.clusterId().isPresent() && MetadataSnapshot.of(target).equals(snapshot)) {
             options.report("nothing to do: the store already holds this metadata");
             return;
         } else if (!target.isEmpty()) {
-            throw notEmpty(target, "choose an unused path, or repair this store with 'tidemark metadata rebuild'");
+            throw new MigrationException(
+                    target.notEmpty("choose an unused path, or repair this store with 'tidemark metadata rebuild'"));
         }
-        SnapshotWriter.replace(to, target, snapshot, "an export", options);
-    }
-
-    private static MigrationException fenced(MetadataStore store, StoreMarker marker) {
-        return new MigrationException("cannot use store=" + store + ": " + marker.problem());
-    }
-
-    private static MigrationException notEmpty(StoreContents target, String remedy) {
-        return new MigrationException("the target is not empty: store=" + target.store() + ", clusterId="
-                + target.clusterId().orElse("none") + ", keys="
-                + target.entries().size() + "; nothing was changed; " + remedy);
+        to.replace(target, snapshot, "an export", options);
     }
 }

@@ -4,6 +4,7 @@ import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.MoveFailure;
+import io.tidemark.move.StoreContents;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.rebuild.Plan;
@@ -164,7 +165,7 @@ public final class MetadataRebuild {
         String clusterId = SnapshotValidator.checkClusterId(clusterIdOf(inventories));
         StoreContents found = store.read();
         checkTarget(found, clusterId);
-        found.requireStoppedBrokers();
+        found.requireStoppedBrokers(MigrationException::new);
         Plan plan;
         try {
             plan = RebuildPlanner.plan(inventories, found.values(), lostBrokers, deletedTopics, nowMs);
@@ -172,8 +173,7 @@ public final class MetadataRebuild {
             throw new MigrationException(String.valueOf(conflict.getMessage()), conflict);
         }
         RebuildReport report = approve(clusterId, plan, options);
-        SnapshotWriter.replace(
-                store, found, new MetadataSnapshot(clusterId, plan.values()), "data directories", options);
+        store.replace(found, new MetadataSnapshot(clusterId, plan.values()), "data directories", options);
         return report;
     }
 
@@ -245,8 +245,8 @@ public final class MetadataRebuild {
         found.marker()
                 .filter(marker -> !marker.operation().equals(StoreMarker.IMPORT))
                 .ifPresent(marker -> {
-                    throw new MigrationException("cannot use store=" + found.store() + ": " + marker.problem()
-                            + ". If the other store of that move is lost, rebuild into an unused path");
+                    throw new MigrationException(
+                            found.fenced() + ". If the other store of that move is lost, rebuild into an unused path");
                 });
     }
 }

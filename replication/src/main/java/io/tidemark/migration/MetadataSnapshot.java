@@ -3,6 +3,7 @@ package io.tidemark.migration;
 import io.tidemark.coordination.Key;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.move.StoreContents;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Map;
@@ -20,6 +21,11 @@ public final class MetadataSnapshot {
         copy.remove(MetadataKeys.CLUSTER_ID);
         this.clusterId = clusterId;
         this.entries = Collections.unmodifiableSortedMap(copy);
+    }
+
+    /** Returns the persistent keys of a store as they would be without a fence. */
+    static MetadataSnapshot of(StoreContents found) {
+        return new MetadataSnapshot(found.requireClusterId(MigrationException::new), found.values());
     }
 
     /**

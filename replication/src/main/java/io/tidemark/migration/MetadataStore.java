@@ -4,15 +4,15 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.coordination.Txn;
-import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.Store;
+import io.tidemark.move.StoreContents;
+import io.tidemark.move.StoreFence;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -83,12 +83,22 @@ public final class MetadataStore implements AutoCloseable {
 
     /** Reads all Tidemark keys. The result is one point in time only if no broker is running. */
     StoreContents read() {
-        return new StoreContents(name, client == null ? new TreeMap<>() : await(Store::readAll));
+        return client == null ? StoreContents.empty(name) : await(Store::readAll);
     }
 
-    /** Commits a transaction; a conflict is a failure. */
-    TxnResult.Committed commit(Txn txn) {
-        return await(requests -> requests.commit(txn));
+    StoreFence fence(StoreContents found, StoreMarker marker) {
+        return await(requests -> StoreFence.install(requests, found, marker));
+    }
+
+    /** Replaces whatever was found, unless this is a dry run. The origin names the snapshot's source in messages. */
+    void replace(StoreContents found, MetadataSnapshot snapshot, String origin, MigrationOptions options) {
+        found.requireStoppedBrokers(MigrationException::new);
+        if (!options.dryRun()) {
+            StoreMarker marker =
+                    new StoreMarker(StoreMarker.Kind.IMPORTING, snapshot.clusterId(), StoreMarker.IMPORT, origin);
+            StoreFence fence = fence(found, marker);
+            await(requests -> fence.copyAndRemove(requests, snapshot.entries(), options::report));
+        }
     }
 
     /** Runs an operation on this store to its end. */

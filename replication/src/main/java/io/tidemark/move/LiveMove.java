@@ -3,7 +3,6 @@ package io.tidemark.move;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
@@ -16,10 +15,8 @@ import io.tidemark.metadata.MoveRecord.Phase;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.metadata.StoreMarker;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -47,8 +44,8 @@ public final class LiveMove {
     private final BrokerWaits waits;
     private final RandomGenerator random;
 
-    private Map<Key, Entry> sourceKeys = Map.of();
-    private Map<Key, Entry> targetKeys = Map.of();
+    private StoreContents sourceKeys;
+    private StoreContents targetKeys;
     private String clusterId = "";
     private @Nullable Version recordVersion;
     private @Nullable Version targetMarker;
@@ -62,6 +59,8 @@ public final class LiveMove {
         this.random = random;
         this.operation = StoreMarker.LIVE + new UUID(random.nextLong(), random.nextLong());
         this.waits = new BrokerWaits(source, target, operation);
+        this.sourceKeys = StoreContents.empty(source.name());
+        this.targetKeys = StoreContents.empty(target.name());
     }
 
     /** Moves the metadata, or finishes a committed move. An uncommitted move to the same target is started again. */
@@ -103,7 +102,9 @@ public final class LiveMove {
                 .thenCompose(done -> source.readAll())
                 .thenCompose(read -> {
                     sourceKeys = read;
-                    return new MoveChecks(source, read, target, Map.of()).needsMembers() ? startMembers() : inspect();
+                    return new MoveChecks(read, StoreContents.empty(target.name())).needsMembers()
+                            ? startMembers()
+                            : inspect();
                 });
     }
 
@@ -117,16 +118,15 @@ public final class LiveMove {
                     sourceKeys = read;
                     return inspect();
                 })))
-                .thenApply(done -> new MoveChecks(source, sourceKeys, target, targetKeys).committedOperation());
+                .thenApply(done -> new MoveChecks(sourceKeys, targetKeys).committedOperation());
     }
 
     /** Runs before the claim: a claim that another command replaces cannot then mark the target. */
     private CompletableFuture<Optional<String>> inspect() {
         return target.readAll().thenApply(read -> {
             targetKeys = read;
-            MoveChecks checks = new MoveChecks(source, sourceKeys, target, targetKeys);
-            clusterId = checks.clusterId();
-            return checks.committedOperation();
+            clusterId = sourceKeys.requireClusterId(MoveFailure::new);
+            return new MoveChecks(sourceKeys, targetKeys).committedOperation();
         });
     }
 
@@ -141,7 +141,7 @@ public final class LiveMove {
     }
 
     private CompletableFuture<?> claim() {
-        Txn.Builder txn = Txn.builder().check(MetadataKeys.CLUSTER_ID, version(sourceKeys, MetadataKeys.CLUSTER_ID));
+        Txn.Builder txn = Txn.builder().check(MetadataKeys.CLUSTER_ID, sourceIdVersion());
         return write(Phase.COPYING, txn)
                 .thenCompose(done -> target.commit(markTarget()))
                 .thenCompose(marked -> {
@@ -150,32 +150,23 @@ public final class LiveMove {
                     return removeLeftovers();
                 })
                 .thenCompose(done -> {
-                    copy = new StoreCopy(target, Objects.requireNonNull(targetMarker), targetKeys, progress);
-                    return copy.write(copiedValues());
+                    copy = new StoreCopy(target, Objects.requireNonNull(targetMarker), targetKeys.entries(), progress);
+                    return copy.write(sourceKeys.values());
                 });
     }
 
     private Txn markTarget() {
         StoreMarker marker = new StoreMarker(StoreMarker.Kind.IMPORTING, clusterId, operation, source.name());
-        Txn.Builder txn = mark(Txn.builder(), marker, targetKeys);
-        Entry fence = targetKeys.get(MetadataKeys.BROKER_IDS);
-        return (fence == null ? txn : txn.delete(fence.key(), fence.version())).build();
-    }
-
-    private Txn.Builder mark(Txn.Builder txn, StoreMarker marker, Map<Key, Entry> keys) {
-        Store.put(txn, MetadataKeys.CLUSTER_ID, marker.encode(), keys.get(MetadataKeys.CLUSTER_ID));
-        return Store.put(txn, MetadataKeys.CONTROLLER_EPOCH, fencedEpoch(), keys.get(MetadataKeys.CONTROLLER_EPOCH));
-    }
-
-    private byte[] fencedEpoch() {
-        return StoreMarker.fencedEpoch(Optional.ofNullable(sourceKeys.get(MetadataKeys.CONTROLLER_EPOCH)));
+        Txn.Builder txn = StoreFence.mark(targetKeys, sourceKeys, marker, MetadataKeys.CLUSTER_ID);
+        targetKeys.find(MetadataKeys.BROKER_IDS).ifPresent(fence -> txn.delete(fence.key(), fence.version()));
+        return txn.build();
     }
 
     /** A registration from an earlier move looks like a broker that has joined, but no lease depends on it. */
     private CompletableFuture<Boolean> removeLeftovers() {
         return target.readAll().thenCompose(read -> {
             targetKeys = read;
-            List<Entry> leftovers = read.values().stream()
+            List<Entry> leftovers = read.entries().values().stream()
                     .filter(entry -> entry.ownerSessionId().isPresent())
                     .limit(LEFTOVERS_PER_TXN)
                     .toList();
@@ -203,9 +194,9 @@ public final class LiveMove {
     /** Yields the revision of the freeze. */
     private CompletableFuture<Long> freeze() {
         return source.get(MetadataKeys.CONTROLLER_EPOCH).thenCompose(epoch -> {
-            sourceKeys.remove(MetadataKeys.CONTROLLER_EPOCH);
-            epoch.ifPresent(entry -> sourceKeys.put(entry.key(), entry));
-            return write(Phase.FROZEN, mark(Txn.builder(), sourceMarker(StoreMarker.Kind.MOVING), sourceKeys))
+            sourceKeys = sourceKeys.with(MetadataKeys.CONTROLLER_EPOCH, epoch);
+            StoreMarker marker = sourceMarker(StoreMarker.Kind.MOVING);
+            return write(Phase.FROZEN, StoreFence.mark(sourceKeys, sourceKeys, marker, MetadataKeys.CLUSTER_ID))
                     .thenApply(TxnResult.Committed::revision);
         });
     }
@@ -219,23 +210,21 @@ public final class LiveMove {
         return source.readAll()
                 .thenCompose(read -> {
                     sourceKeys = read;
-                    return Objects.requireNonNull(copy).write(copiedValues());
+                    return Objects.requireNonNull(copy).write(sourceKeys.values());
                 })
                 .thenCompose(done -> {
-                    long base = MetadataJson.numberOf(Optional.ofNullable(sourceKeys.get(StoreKeys.REVISION_BASE)));
+                    long base = MetadataJson.numberOf(sourceKeys.find(StoreKeys.REVISION_BASE));
                     byte[] next = MetadataJson.encodeNumber(Math.addExact(base, frozenAt + REVISION_GAP));
-                    Txn.Builder txn = guarded();
-                    Store.put(txn, StoreKeys.REVISION_BASE, next, targetKeys.get(StoreKeys.REVISION_BASE));
-                    Key epoch = MetadataKeys.CONTROLLER_EPOCH;
-                    return target.commit(Store.put(txn, epoch, fencedEpoch(), targetKeys.get(epoch))
-                            .build());
+                    Txn.Builder txn = targetKeys.put(guarded(), StoreKeys.REVISION_BASE, next);
+                    StoreFence.putFencedEpoch(txn, targetKeys, sourceKeys);
+                    return target.commit(txn.build());
                 })
                 // A broker may have registered just before the freeze.
                 .thenCompose(done -> waits.joined());
     }
 
     private CompletableFuture<?> commit() {
-        List<Endpoint> addresses = sourceKeys.values().stream()
+        List<Endpoint> addresses = sourceKeys.entries().values().stream()
                 .filter(entry -> MetadataKeys.brokerOf(entry.key()).isPresent())
                 .map(entry -> {
                     BrokerRegistration broker =
@@ -247,7 +236,7 @@ public final class LiveMove {
                 .update(
                         MetadataKeys.CLUSTER_ID,
                         sourceMarker(StoreMarker.Kind.MOVED).encode(),
-                        version(sourceKeys, MetadataKeys.CLUSTER_ID));
+                        sourceIdVersion());
         return write(new MoveRecord(operation, Phase.MOVED, target.name(), "", List.of(), addresses), txn);
     }
 
@@ -295,7 +284,7 @@ public final class LiveMove {
 
     private CompletableFuture<TxnResult.Committed> write(MoveRecord next, Txn.Builder txn) {
         if (recordVersion == null) {
-            Store.put(txn, StoreKeys.MOVE, next.encode(), sourceKeys.get(StoreKeys.MOVE));
+            sourceKeys.put(txn, StoreKeys.MOVE, next.encode());
         } else {
             txn.update(StoreKeys.MOVE, next.encode(), recordVersion);
         }
@@ -313,16 +302,8 @@ public final class LiveMove {
         return Txn.builder().check(MetadataKeys.CLUSTER_ID, Objects.requireNonNull(targetMarker));
     }
 
-    private Map<Key, byte[]> copiedValues() {
-        Map<Key, byte[]> values = new TreeMap<>();
-        sourceKeys.values().stream()
-                .filter(StoreCopy::isCopied)
-                .forEach(entry -> values.put(entry.key(), entry.value()));
-        return values;
-    }
-
-    private static Version version(Map<Key, Entry> keys, Key key) {
-        return Objects.requireNonNull(keys.get(key)).version();
+    private Version sourceIdVersion() {
+        return sourceKeys.find(MetadataKeys.CLUSTER_ID).orElseThrow().version();
     }
 
     private boolean report(String line) {

@@ -1,11 +1,10 @@
 package io.tidemark.move;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Txn;
+import io.tidemark.coordination.Version;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.MoveRecord;
 import io.tidemark.metadata.StoreKeys;
@@ -69,14 +68,11 @@ public final class MoveSteps {
             if (marker.isEmpty()) {
                 return completedFuture(false);
             }
-            Entry marked = id.orElseThrow();
-            txn.update(marked.key(), marker.get().clusterId().getBytes(UTF_8), marked.version());
-            Key key = MetadataKeys.CONTROLLER_EPOCH;
-            return store.get(key).thenApply(epoch -> {
-                epoch.ifPresent(fenced -> StoreMarker.epochOf(fenced)
-                        .ifPresentOrElse(
-                                value -> txn.update(key, value, fenced.version()),
-                                () -> txn.delete(key, fenced.version())));
+            return store.get(MetadataKeys.CONTROLLER_EPOCH).thenApply(fenced -> {
+                byte[] epoch = fenced.flatMap(StoreMarker::epochOf).orElse(null);
+                Version version = fenced.map(Entry::version).orElse(null);
+                StoreFence.unmark(
+                        txn, marker.get().clusterId(), id.orElseThrow().version(), epoch, version);
                 return true;
             });
         });

@@ -97,7 +97,7 @@ public final class Store {
     }
 
     /** Reads all Tidemark keys. The result is one point in time only if no broker can write. */
-    public CompletableFuture<SortedMap<Key, Entry>> readAll() {
+    public CompletableFuture<StoreContents> readAll() {
         SortedMap<Key, Entry> entries = new TreeMap<>();
         // The linearizable read also brings a lagging server up to date before the watches read from it.
         return get(MetadataKeys.CLUSTER_ID).thenCompose(before -> {
@@ -110,7 +110,7 @@ public final class Store {
                 if (!before.equals(after)) {
                     throw changedConcurrently(MetadataKeys.CLUSTER_ID);
                 }
-                return entries;
+                return new StoreContents(name, entries);
             });
         });
     }

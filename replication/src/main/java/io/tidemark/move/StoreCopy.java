@@ -13,12 +13,10 @@ import io.tidemark.coordination.TxnOp;
 import io.tidemark.coordination.Version;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreKeys;
-import io.tidemark.metadata.StoreMarker;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -54,26 +52,12 @@ public final class StoreCopy {
     }
 
     /** Returns whether an entry is part of the cluster's metadata, and does not belong to its store or a session. */
-    public static boolean isCopied(Entry entry) {
+    static boolean isCopied(Entry entry) {
         return entry.ownerSessionId().isEmpty() && !StoreKeys.NOT_COPIED.contains(entry.key());
     }
 
-    /** Returns the cluster's metadata as it would be without a fence. */
-    public static Map<Key, byte[]> valuesOf(Map<Key, Entry> entries) {
-        Map<Key, byte[]> values = new TreeMap<>();
-        for (Entry entry : entries.values()) {
-            if (isCopied(entry)) {
-                values.put(entry.key(), entry.value());
-            }
-        }
-        Optional.ofNullable(entries.get(MetadataKeys.CONTROLLER_EPOCH))
-                .flatMap(StoreMarker::epochOf)
-                .ifPresent(epoch -> values.put(MetadataKeys.CONTROLLER_EPOCH, epoch));
-        return values;
-    }
-
     /** Returns the copied keys whose value is missing, unwanted or different. */
-    public static Stream<Key> differences(Map<Key, byte[]> wanted, Map<Key, Entry> found) {
+    static Stream<Key> differences(Map<Key, byte[]> wanted, Map<Key, Entry> found) {
         return Stream.concat(
                 wanted.keySet().stream()
                         .filter(key -> !StoreKeys.NOT_COPIED.contains(key))
@@ -96,7 +80,7 @@ public final class StoreCopy {
                 .thenCompose(isDone -> isDone
                         ? completedFuture(true)
                         : store.readAll().thenCompose(again -> {
-                            found = again;
+                            found = again.entries();
                             return write(wanted).thenApply(done -> true);
                         }));
     }

@@ -15,7 +15,9 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.MoveFailure;
 import io.tidemark.move.Store;
+import io.tidemark.move.StoreContents;
 import io.tidemark.move.StoreCopy;
+import io.tidemark.move.StoreFence;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,12 +57,11 @@ public record RepairSteps(Store store, Entry marker) {
      * @param found the cluster id as the caller has read it
      */
     public static CompletableFuture<?> begin(Store store, Optional<Entry> found, StoreMarker next) {
+        StoreContents id = StoreContents.empty(store.name()).with(CLUSTER_ID, found);
         return store.get(CONTROLLER_EPOCH)
-                .thenCompose(epoch -> {
-                    Txn.Builder txn = Store.put(Txn.builder(), CLUSTER_ID, next.encode(), found.orElse(null));
-                    Store.put(txn, CONTROLLER_EPOCH, StoreMarker.fencedEpoch(epoch), epoch.orElse(null));
-                    return store.commit(txn.build());
-                })
+                .thenApply(epoch -> id.with(CONTROLLER_EPOCH, epoch))
+                .thenCompose(read -> store.commit(
+                        StoreFence.mark(read, read, next, CLUSTER_ID).build()))
                 .thenCompose(fenced -> store.list(MetadataKeys.BROKER_IDS)
                         .thenCombine(
                                 store.get(MetadataKeys.CONTROLLER),
@@ -118,22 +119,22 @@ public record RepairSteps(Store store, Entry marker) {
     /** Runs the planner on the result of {@link #reports}. */
     public CompletableFuture<Plan> plan(
             Map<Integer, Integer> reports, Set<Integer> lostBrokers, Set<UUID> deletedTopics, long nowMs) {
-        return store.readAll().thenApply(entries -> {
-            if (!Objects.equals(marker, entries.get(CLUSTER_ID)) || reports.isEmpty()) {
+        return store.readAll().thenApply(found -> {
+            if (!Objects.equals(marker, found.entries().get(CLUSTER_ID)) || reports.isEmpty()) {
                 throw new MoveFailure("no broker has reported yet, or the repair has advanced meanwhile: store=" + store
                         + ", clusterId=" + clusterId()
                         + "; start the brokers, and run the command again if they stay fenced");
             }
             List<Inventory> inventories = new ArrayList<>();
-            new TreeMap<>(reports).forEach((broker, parts) -> inventories.add(inventory(entries, broker, parts)));
-            return RebuildPlanner.plan(inventories, StoreCopy.valuesOf(entries), lostBrokers, deletedTopics, nowMs);
+            new TreeMap<>(reports).forEach((broker, parts) -> inventories.add(inventory(found, broker, parts)));
+            return RebuildPlanner.plan(inventories, found.values(), lostBrokers, deletedTopics, nowMs);
         });
     }
 
-    private static Inventory inventory(Map<Key, Entry> entries, int broker, int parts) {
+    private static Inventory inventory(StoreContents found, int broker, int parts) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         for (int i = 0; i < parts; i++) {
-            Optional.ofNullable(entries.get(partKey(broker, i))).ifPresent(part -> bytes.writeBytes(part.value()));
+            found.find(partKey(broker, i)).ifPresent(part -> bytes.writeBytes(part.value()));
         }
         return InventoryJson.decompress(partKey(broker, 0).path(), bytes.toByteArray());
     }
@@ -148,20 +149,17 @@ public record RepairSteps(Store store, Entry marker) {
     }
 
     /** The reports stay until the fence is gone, so that another writer can finish. */
-    private CompletableFuture<?> write(Plan plan, Version taken, Map<Key, Entry> found, Consumer<String> progress) {
-        List<Entry> reports = found.values().stream()
+    private CompletableFuture<?> write(Plan plan, Version taken, StoreContents found, Consumer<String> progress) {
+        List<Entry> reports = found.entries().values().stream()
                 .filter(entry -> MetadataKeys.REPORTS.isAncestorOf(entry.key())
                         || MetadataKeys.INVENTORIES.isAncestorOf(entry.key()))
                 .toList();
         Map<Key, byte[]> wanted = new TreeMap<>(plan.values());
         reports.forEach(entry -> wanted.put(entry.key(), entry.value()));
-        Txn.Builder open = Txn.builder().update(CLUSTER_ID, clusterId().getBytes(UTF_8), taken);
-        Store.put(
-                open,
-                CONTROLLER_EPOCH,
-                Objects.requireNonNull(wanted.get(CONTROLLER_EPOCH)),
-                found.get(CONTROLLER_EPOCH));
-        return new StoreCopy(store, taken, found, progress)
+        byte[] epoch = Objects.requireNonNull(wanted.get(CONTROLLER_EPOCH));
+        Version fenced = found.find(CONTROLLER_EPOCH).map(Entry::version).orElse(null);
+        Txn.Builder open = StoreFence.unmark(Txn.builder(), clusterId(), taken, epoch, fenced);
+        return new StoreCopy(store, taken, found.entries(), progress)
                 .write(wanted)
                 .thenCompose(written -> store.commit(open.build()))
                 .thenCompose(opened -> delete(store, opened.versions().get(0), reports.stream()));

@@ -18,6 +18,7 @@ import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.move.StoreContents;
 import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -183,7 +184,7 @@ class MetadataMigrationTest {
             Side from = new Side();
             Side to = new Side().holding(snapshot("c1", 200, 300));
             move(to.store, from.store);
-            SnapshotWriter.replace(from.store, from.store.read(), DATA, "test", WRITE);
+            from.store.replace(from.store.read(), DATA, "test", WRITE);
             MetadataStore target = to.crashingAt(write, fault);
             assertFails("crash", () -> move(from.store, target));
             assertRerunFinishes(from, to);
