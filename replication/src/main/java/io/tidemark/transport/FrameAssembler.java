@@ -22,12 +22,13 @@ final class FrameAssembler {
     /** The first bytes of TLS and HTTP read as a larger length. */
     private static final int DIVIDED_BYTES_MAX = 256 << 20;
 
-    private final Framing framing;
+    final Framing framing;
     private final FrameSink sink;
     private final Frame frame = new Frame();
     private final MutableDirectBuffer gather = Buffers.empty();
     private int frameLengthMax;
     private int gathered;
+    private boolean hasEnded;
 
     /** What remains of a request that is delivered in parts, and the size of its next part. */
     private int dividedBytes;
@@ -90,6 +91,12 @@ final class FrameAssembler {
         }
         gathered = left;
         shrink();
+    }
+
+    /** As {@link #resume}, after the last bytes of the stream. The sink can no longer pause the delivery. */
+    void deliverRest() {
+        hasEnded = true;
+        resume();
     }
 
     /** Returns whether partial or undelivered frames are buffered. */
@@ -162,7 +169,7 @@ final class FrameAssembler {
 
     private int handOver(DirectBuffer source, int from, int limit) {
         int at = from;
-        while (limit - at >= Integer.BYTES && sink.takesFrames()) {
+        while (limit - at >= Integer.BYTES && (sink.takesFrames() || hasEnded)) {
             final int frameLength = lengthAt(source, at);
             framing.check(frameLength, frameLengthMax);
             if (limit - at - Integer.BYTES < frameLength) {

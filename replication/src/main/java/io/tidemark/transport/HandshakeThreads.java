@@ -10,6 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,10 +28,10 @@ final class HandshakeThreads {
     private final Pool outbound;
     private final Pool logins;
 
-    HandshakeThreads(String name) {
-        inbound = new Pool(name + "-tls-accept", Integer.MAX_VALUE);
-        outbound = new Pool(name + "-tls-connect", Integer.MAX_VALUE);
-        logins = new Pool(name + "-login", PASSWORD_CHECKS_MAX);
+    HandshakeThreads(String name, Function<String, Runner> runners) {
+        inbound = new Pool(runners.apply(name + "-tls-accept"), Integer.MAX_VALUE);
+        outbound = new Pool(runners.apply(name + "-tls-connect"), Integer.MAX_VALUE);
+        logins = new Pool(runners.apply(name + "-login"), PASSWORD_CHECKS_MAX);
     }
 
     Executor executor(Channel channel) {
@@ -75,8 +76,8 @@ final class HandshakeThreads {
         /** The channel of the running task. Only the pool's thread. */
         private @Nullable Channel current;
 
-        Pool(String name, int waitingMax) {
-            this.runner = NettyTransport.runner(name);
+        Pool(Runner runner, int waitingMax) {
+            this.runner = runner;
             this.workers = new Workers(runner, 1, IDLE_TIME, thrown -> closeCurrent());
             this.waitingMax = waitingMax;
         }

@@ -48,7 +48,6 @@ final class NettyConnection implements RawConnection, FrameSink {
     private final ReplyBuffers.Holder replyHolder;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
     private final MutableDirectBuffer decrypted = Buffers.empty();
-    private Framing framing = Framing.NATIVE;
     private FrameAssembler assembler;
     private @Nullable TlsSession tls;
     private @Nullable Runnable whenConnected;
@@ -64,7 +63,6 @@ final class NettyConnection implements RawConnection, FrameSink {
     private boolean isCloseDeferred;
     private boolean isLeaving;
     private boolean hasRead;
-    private boolean isDeliveringRest;
     private @Nullable Throwable cause;
 
     NettyConnection(
@@ -83,8 +81,7 @@ final class NettyConnection implements RawConnection, FrameSink {
 
     /** Call this before the connection is guarded. */
     void useRawFraming() {
-        framing = Framing.RAW;
-        assembler = new FrameAssembler(framing, transport.frameLengthMax(), this);
+        assembler = new FrameAssembler(Framing.RAW, transport.frameLengthMax(), this);
     }
 
     void handler(ConnectionHandler value) {
@@ -114,7 +111,7 @@ final class NettyConnection implements RawConnection, FrameSink {
     /** Lets the first bytes of an accepted connection decide between TLS and plaintext. */
     void detectProtocol() {
         channel.pipeline().addFirst(new TlsDetector(this));
-        if (transport.tls().acceptsTls() || framing == Framing.RAW) {
+        if (transport.tls().acceptsTls() || assembler.framing == Framing.RAW) {
             // The handler must not send before the decision.
             whenConnected(() -> {});
         }
@@ -477,7 +474,7 @@ final class NettyConnection implements RawConnection, FrameSink {
 
     @Override
     public boolean takesFrames() {
-        return (reading && state == State.OPEN && !isLeaving) || isDeliveringRest;
+        return reading && state == State.OPEN && !isLeaving;
     }
 
     @Override
@@ -515,8 +512,10 @@ final class NettyConnection implements RawConnection, FrameSink {
         state = State.CLOSED;
         memory.leave();
         final FrameAssembler rest =
-                framing == Framing.RAW && !closedByUs && !wasConnecting && !isStreamBroken(cause) ? assembler : null;
-        final FrameAssembler empty = new FrameAssembler(transport.frameLengthMax(), this);
+                assembler.framing == Framing.RAW && !closedByUs && !wasConnecting && !isStreamBroken(cause)
+                        ? assembler
+                        : null;
+        final FrameAssembler empty = new FrameAssembler(assembler.framing, transport.frameLengthMax(), this);
         // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
             if (tls != null && wasConnecting) {
@@ -547,13 +546,10 @@ final class NettyConnection implements RawConnection, FrameSink {
     }
 
     private void deliverRest(FrameAssembler rest) {
-        isDeliveringRest = true;
         try {
-            rest.resume();
+            rest.deliverRest();
         } catch (WireFormatException e) {
             setCause(e);
-        } finally {
-            isDeliveringRest = false;
         }
     }
 
@@ -567,7 +563,7 @@ final class NettyConnection implements RawConnection, FrameSink {
 
     private void onRead(ByteBuf bytes) {
         if (!hasRead && !assembler.hasGathered()) {
-            ForeignProtocols.rejectHttp(bytes, framing, isOutbound, sendBuffer);
+            ForeignProtocols.rejectHttp(bytes, assembler.framing, isOutbound, sendBuffer);
         }
         hasRead = true;
         transport.onRead(bytes.readableBytes());

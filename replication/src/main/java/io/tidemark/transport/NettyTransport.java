@@ -124,7 +124,7 @@ public final class NettyTransport implements Transport {
             HostResolver.Lookup lookup,
             TlsEngines tls) {
         this.tls = tls;
-        this.handshakeThreads = new HandshakeThreads(name);
+        this.handshakeThreads = new HandshakeThreads(name, NettyTransport::runner);
         this.name = name;
         this.frameLengthMax = frameLengthMax;
         final boolean isClient = limits == null;

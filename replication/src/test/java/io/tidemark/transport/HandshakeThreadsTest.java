@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class HandshakeThreadsTest {
-    private final HandshakeThreads threads = new HandshakeThreads("test");
+    private final HandshakeThreads threads = new HandshakeThreads("test", NettyTransport::runner);
     private final List<Object> events = new ArrayList<>();
     private final Connection connection = (Connection) Proxy.newProxyInstance(
             getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
