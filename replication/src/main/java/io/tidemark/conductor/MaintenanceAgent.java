@@ -2,7 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerDirectory;
 import io.tidemark.group.GroupLog;
-import io.tidemark.group.TransactionCoordinator;
+import io.tidemark.group.internal.transaction.TransactionCoordinator;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.CorruptLogException;

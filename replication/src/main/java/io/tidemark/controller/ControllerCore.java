@@ -229,7 +229,7 @@ public final class ControllerCore {
         if (growthTargets.tick(nowNs)) {
             partitions.values().forEach(this::decide);
         }
-        return checkUncleanElections(nowNs)
+        return decideEach(unclean.isEmpty() ? List.of() : unclean.due(nowNs))
                 + decideEach(growth.tick(nowNs))
                 + balance(nowNs)
                 + decideEach(handovers.due(nowNs));
@@ -245,10 +245,6 @@ public final class ControllerCore {
         if (!resigned && handovers.onSuccessors(id, successors)) {
             decideEach(List.of(id));
         }
-    }
-
-    private int checkUncleanElections(long nowNs) {
-        return decideEach(unclean.isEmpty() ? List.of() : unclean.due(nowNs));
     }
 
     private int decideEach(List<PartitionId> due) {

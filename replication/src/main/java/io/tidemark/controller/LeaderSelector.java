@@ -89,11 +89,9 @@ public final class LeaderSelector {
     private static Optional<PartitionState> withinIsr(
             PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         for (int broker : order(state)) {
-            BrokerRegistration registration = liveBrokers.get(broker);
-            if (registration != null
-                    && registration.isRunning()
-                    && registration.incarnation() == state.isrIncarnation(broker)) {
-                return Optional.of(withNewLeader(state, new Replica(broker, registration.incarnation()), liveBrokers));
+            if (isRunningInIsr(state, broker, liveBrokers)) {
+                return Optional.of(
+                        withNewLeader(state, new Replica(broker, state.isrIncarnation(broker)), liveBrokers));
             }
         }
         return Optional.empty();
@@ -230,7 +228,7 @@ public final class LeaderSelector {
         isr.add(leader);
         for (Replica member : state.isr()) {
             if (member.broker() != leader.broker()) {
-                (isAliveAndRunning(member, brokers) ? isr : elr).add(member);
+                (isRunningInIsr(state, member.broker(), brokers) ? isr : elr).add(member);
             }
         }
         for (Replica member : state.elr()) {
@@ -308,8 +306,9 @@ public final class LeaderSelector {
         return registration != null && registration.incarnation() == replica.incarnation();
     }
 
-    private static boolean isAliveAndRunning(Replica replica, Map<Integer, BrokerRegistration> brokers) {
-        BrokerRegistration registration = brokers.get(replica.broker());
-        return registration != null && registration.incarnation() == replica.incarnation() && registration.isRunning();
+    /** Returns whether the broker runs under the incarnation of its ISR entry. */
+    static boolean isRunningInIsr(PartitionState state, int broker, Map<Integer, BrokerRegistration> brokers) {
+        BrokerRegistration found = brokers.get(broker);
+        return found != null && found.isRunning() && found.incarnation() == state.isrIncarnation(broker);
     }
 }

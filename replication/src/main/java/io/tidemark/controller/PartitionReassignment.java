@@ -36,7 +36,7 @@ final class PartitionReassignment {
             return Optional.empty();
         }
         for (int broker : state.target()) {
-            if (!isReady(state, broker, liveBrokers)) {
+            if (!LeaderSelector.isRunningInIsr(state, broker, liveBrokers)) {
                 return Optional.empty();
             }
         }
@@ -106,7 +106,7 @@ final class PartitionReassignment {
             return PartitionDecision.write(next.apply(state.leader()));
         }
         for (int broker : holders) {
-            if (isReady(state, broker, liveBrokers)) {
+            if (LeaderSelector.isRunningInIsr(state, broker, liveBrokers)) {
                 return PartitionDecision.write(next.apply(new Replica(broker, state.isrIncarnation(broker))));
             }
         }
@@ -141,12 +141,5 @@ final class PartitionReassignment {
                 .map(BrokerRegistration::broker)
                 .sorted()
                 .toList();
-    }
-
-    private static boolean isReady(PartitionState state, int broker, Map<Integer, BrokerRegistration> liveBrokers) {
-        BrokerRegistration registration = liveBrokers.get(broker);
-        return registration != null
-                && registration.isRunning()
-                && registration.incarnation() == state.isrIncarnation(broker);
     }
 }

@@ -36,13 +36,10 @@ public final class BarrierRounds {
     public void send(ServedPartition partition, PartitionLeader leader, long round) {
         for (int i = 0; i < partition.entries.size(); i++) {
             FetchEntry entry = partition.entries.get(i);
-            if (entry.askedRound < round && isOfMember(entry, leader) && knowsRounds(entry.session)) {
-                entry.askedRound = round;
-                entry.askedEpoch = entry.leaderEpoch;
-                if (!entry.roundQueued) {
-                    entry.session.unsentRounds.addLast(entry);
-                    entry.roundQueued = true;
-                }
+            if (entry.rounds.asked < round && isOfMember(entry, leader) && knowsRounds(entry.session)) {
+                entry.rounds.asked = round;
+                entry.rounds.askedEpoch = entry.leaderEpoch;
+                entry.session.unsentRounds.addLast(entry);
                 fetches.serveLater(entry.session);
             }
         }
@@ -70,7 +67,7 @@ public final class BarrierRounds {
     private static boolean hasConfirmed(ServedPartition partition, Replica member, long round) {
         for (int i = 0; i < partition.entries.size(); i++) {
             FetchEntry entry = partition.entries.get(i);
-            if (isOf(entry, member) && entry.confirmedRound >= round) {
+            if (isOf(entry, member) && entry.rounds.confirmed >= round) {
                 return true;
             }
         }
@@ -119,9 +116,9 @@ public final class BarrierRounds {
         for (FetchRequestDecoder.ConfirmedDecoder confirmed : request.confirmed()) {
             FetchEntry entry =
                     session.entries.get(confirmed.topicIdHigh(), confirmed.topicIdLow(), confirmed.partition());
-            if (entry != null && confirmed.round() <= entry.askedRound) {
-                entry.confirmedRound = Math.max(entry.confirmedRound, confirmed.round());
-                PartitionLeader leader = entry.partition == null ? null : entry.partition.leader();
+            if (entry != null && confirmed.round() <= entry.rounds.asked) {
+                entry.rounds.confirmed = Math.max(entry.rounds.confirmed, confirmed.round());
+                PartitionLeader leader = entry.leader();
                 if (leader != null) {
                     leader.onRoundConfirmed(session.broker);
                 }
@@ -135,13 +132,12 @@ public final class BarrierRounds {
         FetchReplyEncoder.RoundsEncoder group = reply.roundsCount(count);
         for (int i = 0; i < count; i++) {
             FetchEntry entry = session.unsentRounds.removeFirst();
-            entry.roundQueued = false;
             group.next()
                     .topicIdHigh(entry.id.topicId().getMostSignificantBits())
                     .topicIdLow(entry.id.topicId().getLeastSignificantBits())
                     .partition(entry.id.partition())
-                    .leaderEpoch(entry.askedEpoch)
-                    .round(entry.askedRound);
+                    .leaderEpoch(entry.rounds.askedEpoch)
+                    .round(entry.rounds.asked);
         }
     }
 }

@@ -89,9 +89,7 @@ public final class ConsumeService {
         consume.maxBytes = Math.min(Math.max(1, request.maxBytes()), REPLY_BYTES_MAX);
         boolean isInProcess = requester.connection().isInProcess();
         consume.omitsRecords = isInProcess && request.maxBytes() == Schema.NO_RECORDS;
-        consume.skipsIfCold = isInProcess && request.maxWaitMs() == Schema.SKIP_IF_COLD;
-        consume.onlyLoads = isInProcess && request.maxWaitMs() == Schema.LOAD_ONLY;
-        consume.skipsLost = isInProcess && request.maxWaitMs() < 0;
+        consume.kafkaMode = isInProcess ? Math.min(0, request.maxWaitMs()) : 0;
         consume.allowsFollower = request.allowFollower() == 1;
         consume.readsCommitted = request.readsCommitted() == 1;
         consume.awaitsConfirmation = false;
@@ -113,8 +111,7 @@ public final class ConsumeService {
                 parkedCount++;
                 requester.onParked();
             } else {
-                encode(consume, partition, ErrorCode.BACK_PRESSURE, rejection);
-                send(requester);
+                replyEmpty(consume, requester, partition, ErrorCode.BACK_PRESSURE, rejection);
                 release(consume);
             }
         }
@@ -406,12 +403,15 @@ public final class ConsumeService {
                 return true;
             }
             if (!hadLoad && consume.cold.hasStarted()) {
-                long waitNs = consume.onlyLoads ? WAIT_MAX_MS * MILLISECOND_NS : LOAD_WAIT_NS;
+                long waitNs = consume.kafkaMode == Schema.LOAD_ONLY ? WAIT_MAX_MS * MILLISECOND_NS : LOAD_WAIT_NS;
                 consume.deadlineNs = Math.max(consume.deadlineNs, loads.nowNs() + waitNs);
                 return false;
             }
         }
-        return replyIfExpired(consume, requester, partition, expired);
+        if (expired) {
+            replyEmpty(consume, requester, partition, ErrorCode.NONE);
+        }
+        return expired;
     }
 
     private static long endFor(ParkedConsume consume, ServedPartition partition, long highWatermark) {
@@ -432,14 +432,6 @@ public final class ConsumeService {
         EpochEnd end = partition.log.endOffsetForEpoch(epoch);
         boolean isUnknown = end.epoch() != epoch && end.epoch() != Log.NO_EPOCH;
         return isUnknown || end.endOffset() < consume.fetchOffset ? end : null;
-    }
-
-    private boolean replyIfExpired(
-            ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
-        if (expired) {
-            replyEmpty(consume, requester, partition, ErrorCode.NONE);
-        }
-        return expired;
     }
 
     private static ErrorCode checkEpoch(
@@ -486,7 +478,7 @@ public final class ConsumeService {
             replyUnreadable(consume, requester, partition, e);
             return true;
         }
-        if (consume.onlyLoads) {
+        if (consume.kafkaMode == Schema.LOAD_ONLY) {
             slice.close();
             replyEmpty(consume, requester, partition, ErrorCode.NONE);
             return true;
@@ -512,8 +504,7 @@ public final class ConsumeService {
             ErrorCode code =
                     faults.onCorruption(partition, corrupt) ? ErrorCode.STORAGE_ERROR : ErrorCode.CORRUPT_BATCH;
             String problem = cause instanceof MissingSegmentException ? "a segment is missing" : "a segment is corrupt";
-            encode(consume, partition, code, problem + " on the leader; its log names the offsets");
-            send(requester);
+            replyEmpty(consume, requester, partition, code, problem + " on the leader; its log names the offsets");
             return;
         }
         if (!NoDescriptorException.explains(cause)) {
@@ -548,16 +539,16 @@ public final class ConsumeService {
             offset = slice.nextOffset();
         } while (slice.isOpen()
                 && offset < endFor(consume, partition, highWatermark)
-                && headers.canSkip(slice, consume.skipsLost));
+                && headers.canSkip(slice, consume.kafkaMode != 0));
         return Log.NO_OFFSET;
     }
 
     /** Starts a load, or without an offset a search for markers, and returns false. Or replies without records. */
     private boolean onCold(ParkedConsume consume, Requester requester, ServedPartition partition, long offset) {
-        String rejection = consume.skipsIfCold ? "" : loads.rejectLoad(requester);
+        boolean skips = consume.kafkaMode == Schema.SKIP_IF_COLD;
+        String rejection = skips ? "" : loads.rejectLoad(requester);
         if (rejection != null) {
-            encode(consume, partition, consume.skipsIfCold ? ErrorCode.NONE : ErrorCode.BACK_PRESSURE, rejection);
-            send(requester);
+            replyEmpty(consume, requester, partition, skips ? ErrorCode.NONE : ErrorCode.BACK_PRESSURE, rejection);
             return true;
         }
         if (offset == Log.NO_OFFSET) {
@@ -576,23 +567,23 @@ public final class ConsumeService {
         ErrorCode code = isAwaited || partition.leader() == null || EvictedRecords.mayYield(partition)
                 ? ErrorCode.NOT_LEADER
                 : ErrorCode.OFFSET_OUT_OF_RANGE;
-        encode(consume, partition, code, isAwaited ? EvictedRecords.AWAITED : code.text());
-        send(requester);
+        replyEmpty(consume, requester, partition, code, isAwaited ? EvictedRecords.AWAITED : code.text());
     }
 
     private void replyEmpty(
             ParkedConsume consume, Requester requester, @Nullable ServedPartition partition, ErrorCode code) {
-        encode(consume, partition, code, code == ErrorCode.NONE ? "" : code.text());
-        send(requester);
+        replyEmpty(consume, requester, partition, code, code == ErrorCode.NONE ? "" : code.text());
     }
 
-    private void send(Requester requester) {
+    private void replyEmpty(
+            ParkedConsume consume,
+            Requester requester,
+            @Nullable ServedPartition partition,
+            ErrorCode code,
+            String text) {
+        encode(consume, partition, code, text, noneAborted);
         requester.connection().send(writer.buffer(), 0, writer.length());
         requester.onSent();
-    }
-
-    private void encode(ParkedConsume consume, @Nullable ServedPartition partition, ErrorCode code, String message) {
-        encode(consume, partition, code, message, noneAborted);
     }
 
     private void encode(

@@ -13,10 +13,15 @@ import org.jspecify.annotations.Nullable;
  * carries data or an error for it. It is then inactive until the follower lists it again. Owned by the progress stage.
  */
 final class FetchEntry {
+    private static final EpochEnd NOT_DIVERGED = new EpochEnd(-1, -1);
+
     final FetchSession session;
     final PartitionId id;
     final ColdRead cold = new ColdRead();
     final AgeReports ages = new AgeReports();
+    final Sent sent = new Sent();
+    final Rounds rounds = new Rounds();
+    final WindowShare share = new WindowShare();
     /** Null if this broker does not host the partition. */
     @Nullable
     ServedPartition partition;
@@ -39,42 +44,43 @@ final class FetchEntry {
     /** Whether consumers read from the follower, so that a new high watermark completes its parked fetch. */
     private boolean hasReaders;
 
-    /** The high watermark that a follower with readers has, or -1 if it needs a reply in any case. */
-    long knownHighWatermark = -1;
-    /** Whether the entry is queued in {@link FetchSession#ready}. */
-    boolean ready;
-    /** Whether the entry is queued in {@link FetchSession#offsetUpdates}. */
-    boolean offsetUpdateQueued;
-    /** Whether the entry is queued in {@link FetchSession#throttled}. */
-    boolean throttled;
-    /** Whether the {@link ProducerWindow} ignores the entry. */
-    boolean stalled;
-    /** Whether data was sent while the replica was catching up, and it has not caught up since. */
-    boolean joining;
-    /** The entry's share of the {@link ProducerWindow}. */
-    long windowBytes;
+    /** Has one bit for each {@link FetchSession.EntryQueue} that contains the entry. */
+    int queues;
 
     ErrorCode code = ErrorCode.NONE;
-    int divergingEpoch = -1;
-    long divergingEndOffset = -1;
+    EpochEnd diverging = NOT_DIVERGED;
     /** The entry's share of the reply being built. */
     int payloadLength;
     /** Whether the last data sent was so little that the next may use a reply's spare room. */
     boolean isLight = true;
-    /** The fetch offset when data was last sent, or -1. A later read from there suggests corruption. */
-    long sentDataAt = -1;
 
-    long sentHighWatermark = -1;
-    long sentLogStartOffset = -1;
-    long sentTombstoneLimit;
+    /** What {@link PartitionReplies} last told the follower. */
+    static final class Sent {
+        /** The fetch offset when data was last sent, or -1. A later read from there suggests corruption. */
+        long dataAt = -1;
+        /** The high watermark that a follower with readers has, or -1 if it needs a reply in any case. */
+        long knownHighWatermark = -1;
 
-    /** The last of the {@link BarrierRounds} that was queued for the follower, and its leader epoch. */
-    long askedRound;
+        long highWatermark = -1;
+        long logStartOffset = -1;
+        long tombstoneLimit;
+    }
 
-    int askedEpoch;
-    long confirmedRound;
-    /** Whether the entry is queued in {@link FetchSession#unsentRounds}. */
-    boolean roundQueued;
+    /** The last of the {@link BarrierRounds} that was queued for the follower, and the last that it has confirmed. */
+    static final class Rounds {
+        long asked;
+        int askedEpoch;
+        long confirmed;
+    }
+
+    /** The entry's part in the {@link ProducerWindow}. */
+    static final class WindowShare {
+        long bytes;
+        /** Whether the window ignores the entry. */
+        boolean stalled;
+        /** Whether data was sent while the replica was catching up, and it has not caught up since. */
+        boolean joining;
+    }
 
     FetchEntry(FetchSession session, PartitionId id) {
         this.session = session;
@@ -91,7 +97,7 @@ final class FetchEntry {
         }
         if (!hasReaders || listed.fetchOffset() <= fetchOffset || listed.leaderEpoch() != leaderEpoch) {
             // The fetch does not acknowledge a reply, so the follower may be waiting for a confirmation (R23).
-            knownHighWatermark = -1;
+            sent.knownHighWatermark = -1;
         }
         if (listed.leaderEpoch() != leaderEpoch) {
             ages.restart();
@@ -108,47 +114,52 @@ final class FetchEntry {
         cleanedOffset = Math.max(0, listed.cleanedOffset());
         storage = listed.diskFull() == 1 ? ReplicaStorage.FULL : ReplicaStorage.WRITABLE;
         armed = true;
-        stalled = storage == ReplicaStorage.FULL;
-        forgetSent();
+        share.stalled = storage == ReplicaStorage.FULL;
+        // The follower may have discarded these offsets after an error or an epoch change, so they are sent again.
+        sent.highWatermark = -1;
+        sent.logStartOffset = -1;
+    }
+
+    /** Returns null unless this broker leads the partition. */
+    @Nullable
+    PartitionLeader leader() {
+        return partition == null ? null : partition.leader();
+    }
+
+    /** Returns whether the follower waits for data, and no error is due. */
+    boolean awaitsData() {
+        return armed && code == ErrorCode.NONE;
     }
 
     /** Returns whether consumers at the follower wait for the leader's high watermark. */
     boolean hasNewsForReaders() {
-        PartitionLeader leader = hasReaders && partition != null ? partition.leader() : null;
-        return leader != null && leader.highWatermark() != knownHighWatermark;
+        PartitionLeader leader = hasReaders ? leader() : null;
+        return leader != null && leader.highWatermark() != sent.knownHighWatermark;
     }
 
     boolean isCatchingUp() {
-        PartitionLeader leader = partition == null ? null : partition.leader();
+        PartitionLeader leader = leader();
         return leader != null && leader.isCatchingUp(session.broker, fetchOffset);
     }
 
     /** Returns whether a reassignment is adding the replica, and it is still catching up. */
     boolean isBeingAdded() {
-        PartitionLeader leader = partition == null ? null : partition.leader();
+        PartitionLeader leader = leader();
         return leader != null && isCatchingUp() && leader.state().adding().contains(session.broker);
     }
 
     /** Returns whether the result makes the follower discard its whole log. */
     boolean discardsLog() {
-        return code == ErrorCode.OFFSET_OUT_OF_RANGE || (code == ErrorCode.DIVERGED && divergingEpoch < 0);
+        return code == ErrorCode.OFFSET_OUT_OF_RANGE || (code == ErrorCode.DIVERGED && diverging.epoch() < 0);
     }
 
     void setResult(ErrorCode newCode) {
         code = newCode;
-        divergingEpoch = -1;
-        divergingEndOffset = -1;
+        diverging = NOT_DIVERGED;
     }
 
     void setDiverged(EpochEnd end) {
         code = ErrorCode.DIVERGED;
-        divergingEpoch = end.epoch();
-        divergingEndOffset = end.endOffset();
-    }
-
-    /** Causes the offsets to be resent: the follower may have discarded them after an error or an epoch change. */
-    void forgetSent() {
-        sentHighWatermark = -1;
-        sentLogStartOffset = -1;
+        diverging = end;
     }
 }

@@ -157,13 +157,12 @@ public final class FetchService {
     }
 
     public void onAppended(ServedPartition partition) {
-        ArrayList<FetchEntry> entries = partition.entries;
-        for (int i = 0; i < entries.size(); i++) {
-            FetchEntry entry = entries.get(i);
-            if (entry.armed && !entry.ready && entry.code == ErrorCode.NONE) {
-                entry.session.makeReady(entry);
-                if (entry.session.waiting && !toServe.contains(entry.session)) {
-                    toServe.add(entry.session);
+        for (int i = 0; i < partition.entries.size(); i++) {
+            FetchEntry entry = partition.entries.get(i);
+            if (entry.awaitsData() && !entry.session.ready.contains(entry)) {
+                entry.session.ready.addLast(entry);
+                if (entry.session.waiting) {
+                    serveLater(entry.session);
                 }
             }
         }
@@ -174,7 +173,9 @@ public final class FetchService {
         boolean paused = false;
         for (int i = 0; i < partition.entries.size(); i++) {
             FetchEntry entry = partition.entries.get(i);
-            if (entry.code == ErrorCode.NONE && !entry.stalled && !(throttle.isLimited() && entry.isBeingAdded())) {
+            if (entry.code == ErrorCode.NONE
+                    && !entry.share.stalled
+                    && !(throttle.isLimited() && entry.isBeingAdded())) {
                 paused |= entry.session.window.onAppended(entry, bytes, producer, nowNs);
             }
         }
@@ -183,10 +184,9 @@ public final class FetchService {
 
     /** Called when the high watermark, log start offset or tombstone limit changes. */
     public void onOffsetUpdate(ServedPartition partition) {
-        ArrayList<FetchEntry> entries = partition.entries;
-        for (int i = 0; i < entries.size(); i++) {
-            FetchEntry entry = entries.get(i);
-            if (entry.armed && entry.code == ErrorCode.NONE) {
+        for (int i = 0; i < partition.entries.size(); i++) {
+            FetchEntry entry = partition.entries.get(i);
+            if (entry.awaitsData()) {
                 entry.session.queueOffsetUpdate(entry);
                 if (entry.session.hasNewsForReaders) {
                     serveLater(entry.session);
@@ -197,14 +197,13 @@ public final class FetchService {
 
     /** Validates armed entries again after a role or epoch change. Those of another epoch get an error. */
     public void onRoleChanged(ServedPartition partition, long nowNs) {
-        ArrayList<FetchEntry> entries = partition.entries;
-        for (int i = 0; i < entries.size(); i++) {
-            FetchEntry entry = entries.get(i);
+        for (int i = 0; i < partition.entries.size(); i++) {
+            FetchEntry entry = partition.entries.get(i);
             entry.session.window.remove(entry);
             if (entry.armed) {
                 evaluate(entry, nowNs);
-                if (entry.ready && entry.session.waiting && !toServe.contains(entry.session)) {
-                    toServe.add(entry.session);
+                if (entry.session.ready.contains(entry) && entry.session.waiting) {
+                    serveLater(entry.session);
                 }
             }
         }
@@ -269,22 +268,18 @@ public final class FetchService {
         } else {
             entry.setResult(code);
         }
-        if (partition == null || entry.code != ErrorCode.NONE) {
-            entry.session.makeReady(entry);
-        } else if (entry.readOffset < partition.log.logEndOffset()) {
-            entry.session.makeReady(entry);
-        } else {
-            queueIfOffsetsChanged(entry, partition);
+        if (partition == null || entry.code != ErrorCode.NONE || entry.readOffset < partition.log.logEndOffset()) {
+            entry.session.ready.addLast(entry);
+        } else if (hasUnsentOffsets(entry, partition)) {
+            entry.session.queueOffsetUpdate(entry);
         }
     }
 
-    private void queueIfOffsetsChanged(FetchEntry entry, ServedPartition partition) {
+    private static boolean hasUnsentOffsets(FetchEntry entry, ServedPartition partition) {
         PartitionLeader leader = partition.leader();
-        if (leader != null
-                && (leader.highWatermark() != entry.sentHighWatermark
-                        || partition.partitionStartOffset() != entry.sentLogStartOffset)) {
-            entry.session.queueOffsetUpdate(entry);
-        }
+        return leader != null
+                && (leader.highWatermark() != entry.sent.highWatermark
+                        || partition.partitionStartOffset() != entry.sent.logStartOffset);
     }
 
     private ErrorCode check(FetchEntry entry, long nowNs) {
@@ -390,12 +385,12 @@ public final class FetchService {
         }
         while (!session.ready.isEmpty() && hasRoom(session.maxBytes)) {
             FetchEntry entry = session.ready.removeFirst();
-            entry.ready = false;
-            if (entry.armed && entry.code == ErrorCode.NONE && throttle.isLimited() && entry.isBeingAdded()) {
-                session.throttle(entry);
+            if (entry.awaitsData() && throttle.isLimited() && entry.isBeingAdded()) {
+                session.throttled.addLast(entry);
+                // The operator has chosen to slow this replica, so producers do not wait for it.
+                session.window.remove(entry);
             } else if (!add(entry, entry.isLight ? session.withSpareRoom(session.maxBytes) : session.maxBytes, nowNs)) {
-                entry.ready = true;
-                session.ready.addFirst(entry);
+                session.ready.putBack(entry);
                 session.throttledFirst = !session.throttledFirst;
                 return;
             }
@@ -409,10 +404,9 @@ public final class FetchService {
         int limit = session.withSpareRoom(Math.max(session.maxBytes, chosenBytes));
         for (int left = session.ready.size(); left > 0; left--) {
             FetchEntry entry = session.ready.removeFirst();
-            entry.ready = false;
             boolean mayPass = entry.isLight && hasRoom(limit) && !entry.isCatchingUp();
             if (!mayPass || !add(entry, limit, nowNs)) {
-                session.makeReady(entry);
+                session.ready.addLast(entry);
             }
         }
     }
@@ -425,10 +419,8 @@ public final class FetchService {
         int limit = (int) Math.min(session.maxBytes, before + schedule.chunkBytes());
         while (!session.throttled.isEmpty() && hasRoom(limit)) {
             FetchEntry entry = session.throttled.removeFirst();
-            entry.throttled = false;
             if (!add(entry, limit, nowNs)) {
-                entry.throttled = true;
-                session.throttled.addFirst(entry);
+                session.throttled.putBack(entry);
                 session.throttledFirst = true;
                 break;
             }
@@ -504,7 +496,7 @@ public final class FetchService {
             entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;
         }
-        if (entry.readOffset == entry.sentDataAt
+        if (entry.readOffset == entry.sent.dataAt
                 ? corruption.fenceIfCorrupt(partition, slice)
                 : corruption.fenceIfWrongEpoch(partition, slice)) {
             slice.close();
@@ -529,15 +521,10 @@ public final class FetchService {
     private void chooseOffsetUpdates(FetchSession session) {
         while (!session.offsetUpdates.isEmpty() && chosenCount < REPLY_PARTITIONS_MAX) {
             FetchEntry entry = session.offsetUpdates.removeFirst();
-            entry.offsetUpdateQueued = false;
             ServedPartition partition = entry.partition;
-            if (entry.armed && entry.code == ErrorCode.NONE && partition != null) {
-                PartitionLeader leader = partition.leader();
-                if (leader != null
-                        && (leader.highWatermark() != entry.sentHighWatermark
-                                || partition.partitionStartOffset() != entry.sentLogStartOffset
-                                || entry.ages.isPending()
-                                || partition.compaction().tombstoneLimit() != entry.sentTombstoneLimit)) {
+            if (entry.awaitsData() && partition != null && partition.leader() != null) {
+                boolean hasNewLimit = partition.compaction().tombstoneLimit() != entry.sent.tombstoneLimit;
+                if (hasUnsentOffsets(entry, partition) || entry.ages.isPending() || hasNewLimit) {
                     chosen[chosenCount++] = entry;
                 }
             }

@@ -23,14 +23,14 @@ public final class FetchSession {
     final long incarnation;
     final PartitionMap<FetchEntry> entries = new PartitionMap<>();
     /** Entries with data or an error, oldest first. */
-    final ArrayDeque<FetchEntry> ready = new ArrayDeque<>();
+    final EntryQueue ready = new EntryQueue(0);
     /** Entries with a new high watermark or log start. */
-    final ArrayDeque<FetchEntry> offsetUpdates = new ArrayDeque<>();
+    final EntryQueue offsetUpdates = new EntryQueue(1);
     /** Entries whose data waits for the {@link ReplicationThrottle}, oldest first. */
-    final ArrayDeque<FetchEntry> throttled = new ArrayDeque<>();
+    final EntryQueue throttled = new EntryQueue(2);
 
     /** Entries with a barrier round that the follower has not been sent. */
-    final ArrayDeque<FetchEntry> unsentRounds = new ArrayDeque<>();
+    final EntryQueue unsentRounds = new EntryQueue(3);
 
     final ProducerWindow window = new ProducerWindow(this);
 
@@ -62,28 +62,9 @@ public final class FetchSession {
         this.incarnation = incarnation;
     }
 
-    void makeReady(FetchEntry entry) {
-        if (!entry.ready) {
-            entry.ready = true;
-            ready.addLast(entry);
-        }
-    }
-
     void queueOffsetUpdate(FetchEntry entry) {
         hasNewsForReaders |= entry.hasNewsForReaders();
-        if (!entry.offsetUpdateQueued) {
-            entry.offsetUpdateQueued = true;
-            offsetUpdates.addLast(entry);
-        }
-    }
-
-    void throttle(FetchEntry entry) {
-        if (!entry.throttled) {
-            entry.throttled = true;
-            throttled.addLast(entry);
-        }
-        // The operator has chosen to slow this replica, so producers do not wait for it.
-        window.remove(entry);
+        offsetUpdates.addLast(entry);
     }
 
     /** Returns the size up to which light partitions may fill a reply of so many bytes. */
@@ -98,5 +79,53 @@ public final class FetchSession {
     /** Returns when the parked request expires or throttled data may be sent. */
     long replyDueNs() {
         return throttled.isEmpty() ? parkedUntilNs : Math.min(parkedUntilNs, throttledUntilNs);
+    }
+
+    /** A queue that contains each entry at most once. */
+    static final class EntryQueue {
+        private final ArrayDeque<FetchEntry> entries = new ArrayDeque<>();
+        private final int bit;
+
+        /** Each queue of a session needs another index. */
+        private EntryQueue(int index) {
+            bit = 1 << index;
+        }
+
+        boolean contains(FetchEntry entry) {
+            return (entry.queues & bit) != 0;
+        }
+
+        /** An entry that is queued already keeps its place. */
+        void addLast(FetchEntry entry) {
+            if (!contains(entry)) {
+                entries.addLast(entry);
+                entry.queues |= bit;
+            }
+        }
+
+        FetchEntry removeFirst() {
+            FetchEntry entry = entries.removeFirst();
+            entry.queues &= ~bit;
+            return entry;
+        }
+
+        /** Undoes {@link #removeFirst}. */
+        void putBack(FetchEntry entry) {
+            entries.addFirst(entry);
+            entry.queues |= bit;
+        }
+
+        boolean isEmpty() {
+            return entries.isEmpty();
+        }
+
+        int size() {
+            return entries.size();
+        }
+
+        /** The entries must not be used again. */
+        void clear() {
+            entries.clear();
+        }
     }
 }

@@ -17,12 +17,8 @@ public final class FollowedPartition {
     int leaderEpoch = -1;
     /** Where the requested batches start. They are appended only if the log ends there. */
     long requestedOffset = -1;
-    /** The start of the batches in the current reply that are appended after the next request. */
-    long deferredStart;
-    /** The end of those batches, or {@link Log#NO_OFFSET} if there are none. */
-    long deferredEnd = Log.NO_OFFSET;
-    /** Whether the last request that listed the partition asked for batches beyond the log end. */
-    boolean hasFetchedAhead;
+
+    final Ahead ahead = new Ahead();
     /** The correlation id of the last request that listed the partition. */
     long requestId;
     /** Whether the partition is queued for the next request. */
@@ -42,11 +38,21 @@ public final class FollowedPartition {
 
     boolean backingOff;
     long backOffUntilNs;
-    /** Whether fetching is paused until {@link FollowerFetcher#onFlushed}. */
+    /** Whether fetching is paused until {@link #onFlushed}. */
     boolean held;
 
     private Durability durability = Durability.REPLICATED;
     private final FollowerReads reads = new FollowerReads();
+
+    /** The state of fetching ahead, where the batches of a reply are appended after the next request. */
+    static final class Ahead {
+        /** The start of such batches in the current reply. */
+        long deferredStart;
+        /** Their end, or {@link Log#NO_OFFSET} if there are none. */
+        long deferredEnd = Log.NO_OFFSET;
+        /** Whether the last request that listed the partition asked for batches beyond the log end. */
+        boolean isRequested;
+    }
 
     public FollowedPartition(PartitionId id, Log log, Object owner) {
         this.id = id;
@@ -70,7 +76,30 @@ public final class FollowedPartition {
 
     /** Notes a consumer's read, and fetches if that needs a confirmation. */
     void onRead(long nowNs) {
-        if (reads.onRead(nowNs) && leader != null && !backingOff) {
+        if (reads.onRead(nowNs)) {
+            refetch();
+        }
+    }
+
+    /** Includes the partition in the next request even if its position is unchanged. */
+    public void refetch() {
+        if (leader != null && !backingOff) {
+            leader.enqueue(this);
+        }
+    }
+
+    /** Ends all waits and drops any deferred batches. The epoch is -1 if the partition is no longer followed. */
+    void beginEpoch(int epoch) {
+        leaderEpoch = epoch;
+        ahead.deferredEnd = Log.NO_OFFSET;
+        backingOff = false;
+        held = false;
+    }
+
+    /** Resumes a partition that was waiting for an fsync. */
+    public void onFlushed() {
+        if (held && leader != null) {
+            held = false;
             leader.enqueue(this);
         }
     }

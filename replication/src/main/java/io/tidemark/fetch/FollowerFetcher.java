@@ -1,7 +1,6 @@
 package io.tidemark.fetch;
 
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.Log;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Transport;
 import io.tidemark.wire.PartitionLanes;
@@ -85,10 +84,7 @@ public final class FollowerFetcher {
             partition.leader = leader;
             leader.add(partition);
         }
-        partition.leaderEpoch = leaderEpoch;
-        partition.deferredEnd = Log.NO_OFFSET;
-        partition.backingOff = false;
-        partition.held = false;
+        partition.beginEpoch(leaderEpoch);
         leader.enqueue(partition);
     }
 
@@ -97,9 +93,7 @@ public final class FollowerFetcher {
         LeaderConnection leader = partition.leader;
         if (leader != null) {
             partition.leader = null;
-            partition.leaderEpoch = -1;
-            partition.backingOff = false;
-            partition.held = false;
+            partition.beginEpoch(-1);
             leader.remove(partition);
         }
     }
@@ -110,23 +104,6 @@ public final class FollowerFetcher {
         unfollow(partition);
         if (leader != null) {
             leader.reportFailed(partition.id);
-        }
-    }
-
-    /** Resumes a partition that was waiting for an fsync. */
-    public void onFlushed(FollowedPartition partition) {
-        LeaderConnection leader = partition.leader;
-        if (partition.held && leader != null) {
-            partition.held = false;
-            leader.enqueue(partition);
-        }
-    }
-
-    /** Includes the partition in the next request even if its position is unchanged. */
-    public void refetch(FollowedPartition partition) {
-        LeaderConnection leader = partition.leader;
-        if (leader != null && !partition.backingOff) {
-            leader.enqueue(partition);
         }
     }
 

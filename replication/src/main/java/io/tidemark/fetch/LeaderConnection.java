@@ -24,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,7 +76,7 @@ final class LeaderConnection implements ConnectionHandler {
     private final Set<PartitionId> failedLogs = new HashSet<>();
 
     private final RoundConfirmations confirmations = new RoundConfirmations();
-    private final Consumer<FollowedPartition> reportIfCleaned = this::reportIfCleaned;
+    private final ReplyTimer timer = new ReplyTimer();
     private long nextCleanedCheckNs = Long.MIN_VALUE;
 
     private @Nullable BrokerRegistration registration;
@@ -94,10 +93,6 @@ final class LeaderConnection implements ConnectionHandler {
     private boolean replied;
     private boolean inRead;
     private int requestedBytes;
-    private long requestedAtNs;
-    private long appendNsAtRequest;
-    private long otherWorkNs;
-    private long firstByteNs = NOT_RECEIVING;
 
     LeaderConnection(FollowerFetcher fetcher, int broker, int lane) {
         this.fetcher = fetcher;
@@ -163,9 +158,7 @@ final class LeaderConnection implements ConnectionHandler {
     }
 
     void remove(FollowedPartition partition) {
-        UUID topicId = partition.id.topicId();
-        partitions.remove(
-                topicId.getMostSignificantBits(), topicId.getLeastSignificantBits(), partition.id.partition());
+        partitions.remove(partition.id);
         // A leftover queue entry is skipped when the next request is built.
         partition.fetchQueued = false;
         if (phase == Phase.FETCHING) {
@@ -291,15 +284,10 @@ final class LeaderConnection implements ConnectionHandler {
 
     /** A reply that keeps arriving does not time out, however slow the link is. */
     private void onPartialReply() {
-        if (firstByteNs == NOT_RECEIVING) {
-            onFirstByte(fetcher.sink().freshNowNs());
+        if (timer.firstByteNs == NOT_RECEIVING) {
+            timer.onFirstByte(fetcher.sink().freshNowNs());
         }
         dueNs = Math.max(dueNs, fetcher.sink().nowNs() + fetcher.config().replyTimeoutNs());
-    }
-
-    private void onFirstByte(long nowNs) {
-        firstByteNs = nowNs;
-        otherWorkNs = fetcher.appendNs() - appendNsAtRequest;
     }
 
     @Override
@@ -327,8 +315,8 @@ final class LeaderConnection implements ConnectionHandler {
     private void fail() {
         phase = Phase.IDLE;
         inRead = false;
-        size.onDisconnected(firstByteNs != NOT_RECEIVING);
-        firstByteNs = NOT_RECEIVING;
+        size.onDisconnected(timer.firstByteNs != NOT_RECEIVING);
+        timer.firstByteNs = NOT_RECEIVING;
         forgotten.clear();
         failedLogs.clear();
         dueNs = fetcher.sink().nowNs() + backOffNs;
@@ -371,13 +359,13 @@ final class LeaderConnection implements ConnectionHandler {
         boolean newest = repliedId == correlationId;
         replied |= newest;
         long receivedNs = fetcher.sink().freshNowNs();
-        if (firstByteNs == NOT_RECEIVING) {
-            onFirstByte(receivedNs);
+        if (timer.firstByteNs == NOT_RECEIVING) {
+            timer.onFirstByte(receivedNs);
         }
-        long startNs = firstByteNs;
-        firstByteNs = NOT_RECEIVING;
+        long startNs = timer.firstByteNs;
+        timer.firstByteNs = NOT_RECEIVING;
         if (newest) {
-            size.onWait(startNs - requestedAtNs, otherWorkNs, startNs);
+            size.onWait(startNs - timer.requestedAtNs, timer.otherWorkNs, startNs);
         }
         ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.INVALID_FETCH_SESSION) {
@@ -405,12 +393,12 @@ final class LeaderConnection implements ConnectionHandler {
         fetcher.onAppended(nowNs - receivedNs);
         if (hasDeferred) {
             // Only the wait that remains is a reason for larger replies.
-            startWait(nowNs);
+            timer.startWait(nowNs);
         }
         size.onReply(requestedBytes, frame.payloadLength(), nowNs - startNs, nowNs);
         if (nowNs >= nextCleanedCheckNs) {
             nextCleanedCheckNs = nowNs + CLEANED_CHECK_NS;
-            partitions.forEach(reportIfCleaned);
+            partitions.forEach(LeaderConnection::reportIfCleaned);
         }
     }
 
@@ -422,9 +410,9 @@ final class LeaderConnection implements ConnectionHandler {
     }
 
     /** An idle partition is not listed in requests, so the leader would not learn its cleaned offset. */
-    private void reportIfCleaned(FollowedPartition partition) {
+    private static void reportIfCleaned(FollowedPartition partition) {
         if (partition.cleanedOffset() != partition.reportedCleanedOffset) {
-            fetcher.refetch(partition);
+            partition.refetch();
         }
     }
 
@@ -474,15 +462,10 @@ final class LeaderConnection implements ConnectionHandler {
         confirmations.drainTo(request);
         replied = false;
         dueNs = nowNs + waitMs * MILLISECOND_NS + fetcher.config().replyTimeoutNs();
-        startWait(fetcher.sink().freshNowNs());
+        timer.startWait(fetcher.sink().freshNowNs());
         current.send(writer.buffer(), 0, writer.length());
         current.flush();
         return true;
-    }
-
-    private void startWait(long nowNs) {
-        requestedAtNs = nowNs;
-        appendNsAtRequest = fetcher.appendNs();
     }
 
     /** A leader of schema version 0 does not check that a reply and its last batch fit a frame. */
@@ -511,8 +494,8 @@ final class LeaderConnection implements ConnectionHandler {
         UUID topicId = partition.id.topicId();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
         long logEndOffset = partition.log.logEndOffset();
-        partition.requestedOffset = Math.max(logEndOffset, partition.deferredEnd);
-        partition.hasFetchedAhead = partition.requestedOffset > logEndOffset;
+        partition.requestedOffset = Math.max(logEndOffset, partition.ahead.deferredEnd);
+        partition.ahead.isRequested = partition.requestedOffset > logEndOffset;
         partition.reportedCleanedOffset = partition.cleanedOffset();
         entry.topicIdHigh(topicId.getMostSignificantBits())
                 .topicIdLow(topicId.getLeastSignificantBits())
@@ -530,5 +513,23 @@ final class LeaderConnection implements ConnectionHandler {
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
                 .hasReaders((short) (partition.reads().onFetch(nowNs) ? 1 : 0))
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);
+    }
+
+    /** Measures the wait for a reply, from which {@link FetchSize} estimates the round trip. */
+    private final class ReplyTimer {
+        private long requestedAtNs;
+        private long appendNsAtRequest;
+        private long otherWorkNs;
+        private long firstByteNs = NOT_RECEIVING;
+
+        void startWait(long nowNs) {
+            requestedAtNs = nowNs;
+            appendNsAtRequest = fetcher.appendNs();
+        }
+
+        void onFirstByte(long nowNs) {
+            firstByteNs = nowNs;
+            otherWorkNs = fetcher.appendNs() - appendNsAtRequest;
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.fetch;
 
+import io.tidemark.wire.Schema;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer read that waits for the high watermark, a load or its deadline. Pooled; owned by the progress stage. */
@@ -25,12 +26,11 @@ final class ParkedConsume {
 
     int maxBytes;
     boolean omitsRecords;
-    /** Whether the reply omits records that are not in memory, instead of waiting for them. */
-    boolean skipsIfCold;
-    /** Whether the reply omits the records once they are in memory. */
-    boolean onlyLoads;
-    /** Whether the read is for a Kafka client, which cannot be told of lost records. */
-    boolean skipsLost;
+    /**
+     * Zero, unless the read is for a Kafka client, which cannot be told of lost records. It is then the request's
+     * negative wait, such as {@link Schema#SKIP_IF_COLD} or {@link Schema#LOAD_ONLY}.
+     */
+    int kafkaMode;
 
     boolean allowsFollower;
 

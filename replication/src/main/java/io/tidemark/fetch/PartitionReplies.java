@@ -14,7 +14,7 @@ final class PartitionReplies {
 
     static void encode(FetchReplyEncoder.PartitionsEncoder group, FetchEntry entry, @Nullable LogSlice batches) {
         ServedPartition partition = entry.partition;
-        PartitionLeader leader = partition == null ? null : partition.leader();
+        PartitionLeader leader = entry.leader();
         long highWatermark = leader == null ? -1 : leader.highWatermark();
         // Read first, so that the guard and the reply know of any eviction that has raised it.
         long logStartOffset = partition == null ? -1 : partition.log.logStartOffset();
@@ -24,7 +24,7 @@ final class PartitionReplies {
         if (partition != null && entry.discardsLog()) {
             entry.code = EvictedRecords.guardRestart(partition, entry, entry.code);
         }
-        entry.sentTombstoneLimit =
+        entry.sent.tombstoneLimit =
                 partition == null ? 0 : partition.compaction().tombstoneLimit();
         UUID topicId = entry.id.topicId();
         group.next()
@@ -33,21 +33,21 @@ final class PartitionReplies {
                 .partition(entry.id.partition())
                 .leaderEpoch(entry.leaderEpoch)
                 .code(entry.code.code())
-                .divergingEpoch(entry.divergingEpoch)
-                .divergingEndOffset(entry.divergingEndOffset)
+                .divergingEpoch(entry.diverging.epoch())
+                .divergingEndOffset(entry.diverging.endOffset())
                 .highWatermark(highWatermark)
                 .logStartOffset(entry.code == ErrorCode.NONE ? partitionStart : logStartOffset)
                 .partitionStartOffset(partitionStart)
                 .evictionLimitBytes(eviction == null ? 0 : eviction.limitBytes())
-                .tombstoneLimit(entry.sentTombstoneLimit)
+                .tombstoneLimit(entry.sent.tombstoneLimit)
                 .removedBelow(partition == null ? 0 : partition.log.tombstonesRemovedBelow())
                 .payloadLength(entry.payloadLength);
-        entry.sentHighWatermark = highWatermark;
-        entry.knownHighWatermark = highWatermark;
-        entry.sentLogStartOffset = partitionStart;
+        entry.sent.highWatermark = highWatermark;
+        entry.sent.knownHighWatermark = highWatermark;
+        entry.sent.logStartOffset = partitionStart;
         encodeAges(group, entry, batches);
         if (entry.payloadLength > 0) {
-            entry.sentDataAt = entry.fetchOffset;
+            entry.sent.dataAt = entry.fetchOffset;
         }
     }
 

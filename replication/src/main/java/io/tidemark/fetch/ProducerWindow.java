@@ -22,7 +22,7 @@ final class ProducerWindow {
     private final FetchSession session;
     private final ArrayList<Pausable> paused = new ArrayList<>();
 
-    /** The sum of {@link FetchEntry#windowBytes}. */
+    /** The sum of {@link FetchEntry.WindowShare#bytes}. */
     private long inSyncBytes;
     /** Pooled, so that a busy partition is not limited to its own share of a large catch-up. */
     private long catchUpBytes;
@@ -39,7 +39,7 @@ final class ProducerWindow {
         if (entry.isCatchingUp()) {
             catchUpBytes += bytes;
         } else {
-            entry.windowBytes += bytes;
+            entry.share.bytes += bytes;
             inSyncBytes += bytes;
         }
         if (!isFull() || paused.contains(producer)) {
@@ -56,7 +56,7 @@ final class ProducerWindow {
     void onSent(FetchEntry entry, boolean reachedEnd, long nowNs) {
         long before = inSyncBytes + catchUpBytes;
         if (entry.isCatchingUp()) {
-            entry.joining = true;
+            entry.share.joining = true;
             if (!reachedEnd) {
                 catchUpBytes = Math.max(0, catchUpBytes - entry.payloadLength / CATCH_UP_DIVISOR);
             } else if (isFull() && ++joinAttempts > JOIN_ATTEMPTS_MAX) {
@@ -67,8 +67,8 @@ final class ProducerWindow {
             free(
                     entry,
                     reachedEnd
-                            ? entry.windowBytes
-                            : Math.min(entry.windowBytes, entry.payloadLength / IN_SYNC_DIVISOR));
+                            ? entry.share.bytes
+                            : Math.min(entry.share.bytes, entry.payloadLength / IN_SYNC_DIVISOR));
         }
         if (inSyncBytes + catchUpBytes < before) {
             stallAtNs = nowNs + STALL_NS;
@@ -77,15 +77,15 @@ final class ProducerWindow {
 
     /** A replica must fetch at the high watermark to join the ISR, so a full window stays full until it has. */
     void onFetch(FetchEntry entry) {
-        if (entry.joining && !entry.isCatchingUp()) {
-            entry.joining = false;
+        if (entry.share.joining && !entry.isCatchingUp()) {
+            entry.share.joining = false;
             clearCatchUp();
         }
     }
 
     /** Frees the bytes of a partition that the follower no longer fetches as a member of the ISR. */
     void remove(FetchEntry entry) {
-        free(entry, entry.windowBytes);
+        free(entry, entry.share.bytes);
     }
 
     /** Frees what is counted for replicas outside the ISR. */
@@ -102,14 +102,14 @@ final class ProducerWindow {
     /** Resumes all producers, and ignores each partition until the follower requests it again. */
     void suspend() {
         session.entries.forEach(entry -> {
-            entry.stalled = true;
+            entry.share.stalled = true;
             remove(entry);
         });
         clearCatchUp();
     }
 
     private void free(FetchEntry entry, long bytes) {
-        entry.windowBytes -= bytes;
+        entry.share.bytes -= bytes;
         inSyncBytes -= bytes;
         resumeUnlessFull();
     }

@@ -58,8 +58,8 @@ final class ReplyApplier {
         if (end <= start || end >= p.highWatermark()) {
             return false;
         }
-        partition.deferredStart = start;
-        partition.deferredEnd = end;
+        partition.ahead.deferredStart = start;
+        partition.ahead.deferredEnd = end;
         leader.enqueue(partition);
         return true;
     }
@@ -69,10 +69,10 @@ final class ReplyApplier {
         int index = frame.payloadIndex();
         for (FetchReplyDecoder.PartitionsDecoder p : reply.partitions()) {
             FollowedPartition partition = partitions.get(p.topicIdHigh(), p.topicIdLow(), p.partition());
-            if (partition != null && partition.deferredEnd != Log.NO_OFFSET) {
-                partition.deferredEnd = Log.NO_OFFSET;
+            if (partition != null && partition.ahead.deferredEnd != Log.NO_OFFSET) {
+                partition.ahead.deferredEnd = Log.NO_OFFSET;
                 adoptTombstoneLimits(partition, p);
-                boolean ok = append(partition, partition.deferredStart, p, frame.buffer(), index);
+                boolean ok = append(partition, partition.ahead.deferredStart, p, frame.buffer(), index);
                 if (!ok || partition.log.logEndOffset() != partition.requestedOffset) {
                     partition.ignoreReplies();
                     fetchAgain(partition, ok);
@@ -94,7 +94,7 @@ final class ReplyApplier {
             return;
         } else if (code == ErrorCode.NONE) {
             ok = append(partition, partition.requestedOffset, p, buffer, index);
-        } else if (partition.hasFetchedAhead) {
+        } else if (partition.ahead.isRequested) {
             // The error is about an earlier log end, so ask again with the current one.
             ok = true;
         } else if (code == ErrorCode.DIVERGED) {

@@ -123,9 +123,10 @@ final class Group {
             reply.accept(
                     error(ErrorCode.MEMBER_ID_REQUIRED, "memberId=" + offered).withMemberId(offered));
         } else if (known == null) {
-            add(new Member(join.memberId().isEmpty() ? newId.get() : join.memberId(), join), reply, nowMs);
+            String memberId = join.memberId().isEmpty() ? newId.get() : join.memberId();
+            add(new Member(memberId, join, Member.NO_BYTES), reply, nowMs);
         } else if (isNew) {
-            replace(known, new Member(newId.get(), join), reply, nowMs);
+            replace(known, new Member(newId.get(), join, known.assignment), reply, nowMs);
         } else {
             rejoin(known, join, reply, nowMs);
         }
@@ -171,7 +172,7 @@ final class Group {
         }
     }
 
-    /** Gives a restarted static member the place and the assignment of its previous process. */
+    /** Gives a restarted static member the place of its previous process. */
     private void replace(Member previous, Member next, Consumer<GroupReply> reply, long nowMs) {
         // The reply names the previous leader, so that the member does not compute assignments.
         GroupReply.Summary before = summary();
@@ -180,7 +181,6 @@ final class Group {
         ordered.set(ordered.indexOf(previous), next);
         members.clear();
         ordered.forEach(member -> members.put(member.id, member));
-        next.assignment = previous.assignment;
         next.renew(nowMs);
         if (state == State.STABLE
                 && next.protocolNames().equals(previous.protocolNames())

@@ -8,13 +8,12 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
-import io.tidemark.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Validates requests, and estimates sizes on the heap and in replies. */
-final class GroupLimits {
+public final class GroupLimits {
     /** Keeps a group's description, and the list of a partition's groups, within one message. */
     static final int REPLY_BYTES_MAX = 12 << 20;
 
@@ -44,9 +43,6 @@ final class GroupLimits {
 
     /** Returns null if the request's values are allowed. */
     static @Nullable GroupReply check(GroupRequest request) {
-        if (request instanceof TransactionRequest transactional) {
-            return checkTransaction(transactional);
-        }
         int length = request.group().length();
         if (length == 0 || length > NAME_LENGTH_MAX) {
             return GroupReply.of(
@@ -57,28 +53,6 @@ final class GroupLimits {
             return checkJoin(join);
         }
         return request instanceof GroupRequest.Commit commit ? checkOffsets(commit.offsets()) : null;
-    }
-
-    private static @Nullable GroupReply checkTransaction(TransactionRequest request) {
-        boolean needsId = !(request instanceof TransactionRequest.Resolve
-                || request instanceof TransactionRequest.ListTransactions);
-        int length = request.id().length();
-        if (needsId && (length == 0 || length > TransactionRequest.ID_LENGTH_MAX)) {
-            return GroupReply.of(
-                    ErrorCode.INVALID_REQUEST,
-                    "invalid transactional id: length=" + length + "; use 1 to " + TransactionRequest.ID_LENGTH_MAX
-                            + " characters");
-        }
-        if (request instanceof TransactionRequest.Init init
-                && (init.timeoutMs() < 1 || init.timeoutMs() > TransactionRequest.TIMEOUT_MAX_MS)) {
-            return GroupReply.of(
-                    ErrorCode.INVALID_TRANSACTION_TIMEOUT,
-                    "invalid transaction timeout: timeoutMs=" + init.timeoutMs() + "; choose 1 to "
-                            + TransactionRequest.TIMEOUT_MAX_MS);
-        }
-        return request.partitions().stream().anyMatch(at -> at.partition() < 0)
-                ? GroupReply.of(ErrorCode.INVALID_REQUEST, "a transaction cannot have a negative partition")
-                : null;
     }
 
     private static @Nullable GroupReply checkJoin(GroupRequest.Join join) {
@@ -133,7 +107,7 @@ final class GroupLimits {
     }
 
     /** Returns a bound on the size of the strings' characters, both on the heap and in a message. */
-    static long bytes(String... strings) {
+    public static long bytes(String... strings) {
         long bytes = 0;
         for (String string : strings) {
             bytes += (isAscii(string) ? 1L : 3L) * string.length();

@@ -52,16 +52,16 @@ public final class GroupMemory {
     }
 
     /** Exceeds the setting if the loaded groups would otherwise have no room to rebalance. */
-    synchronized long existingGroupsLimitBytes() {
+    public synchronized long existingGroupsLimitBytes() {
         return Math.max(limitBytes, loadedBytes + limitBytes / 4);
     }
 
-    synchronized void add(long bytes, boolean isLoaded) {
+    public synchronized void add(long bytes, boolean isLoaded) {
         usedBytes += bytes;
         loadedBytes = Math.max(0, Math.min(usedBytes, loadedBytes + (isLoaded ? bytes : 0)));
     }
 
-    synchronized void onRejected(boolean isFlood) {
+    public synchronized void onRejected(boolean isFlood) {
         rejections++;
         floodRejections += isFlood ? 1 : 0;
     }

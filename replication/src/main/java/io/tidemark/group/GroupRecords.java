@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The keys and values in the groups topic, as specified in docs/internals/format.md. */
-final class GroupRecords {
+public final class GroupRecords {
     private static final int OFFSET = 1;
     private static final int GENERATION = 2;
 
@@ -137,20 +137,17 @@ final class GroupRecords {
         for (int count = in.getInt(); count > 0; count--) {
             String id = string(in);
             List<GroupRequest.Entry> protocols = new ArrayList<>();
-            Member member = new Member(
-                    id,
-                    new GroupRequest.Join(
-                            group, id, string(in), string(in), in.getInt(), in.getInt(), protocolType, protocols));
+            GroupRequest.Join join = new GroupRequest.Join(
+                    group, id, string(in), string(in), in.getInt(), in.getInt(), protocolType, protocols);
             for (int left = in.getInt(); left > 0; left--) {
                 protocols.add(new GroupRequest.Entry(string(in), bytes(in)));
             }
-            member.assignment = bytes(in);
-            members.add(member);
+            members.add(new Member(id, join, bytes(in)));
         }
         return new Generation(number, protocolType, protocol, members, in.remaining() < Long.BYTES ? 0 : in.getLong());
     }
 
-    static String string(ByteBuffer in) {
+    public static String string(ByteBuffer in) {
         return new String(bytes(in), UTF_8);
     }
 
@@ -165,15 +162,15 @@ final class GroupRecords {
     }
 
     /** Encodes a key or a value. */
-    static final class Output {
+    public static final class Output {
         private final ByteArrayOutputStream out = new ByteArrayOutputStream(64);
 
-        Output int32(int value) {
+        public Output int32(int value) {
             out.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(value).array());
             return this;
         }
 
-        Output int64(long value) {
+        public Output int64(long value) {
             return int32((int) (value >>> Integer.SIZE)).int32((int) value);
         }
 
@@ -183,11 +180,11 @@ final class GroupRecords {
             return this;
         }
 
-        Output string(String value) {
+        public Output string(String value) {
             return bytes(value.getBytes(UTF_8));
         }
 
-        byte[] toArray() {
+        public byte[] toArray() {
             return out.toByteArray();
         }
     }

@@ -18,15 +18,16 @@ final class Member {
     /** The latest join, which has the member's timeouts and protocols. */
     GroupRequest.Join join;
 
-    byte[] assignment = NO_BYTES;
+    byte[] assignment;
     private long joinBytes;
     private long sessionEndMs;
     /** A join while the group prepares a rebalance, or a sync while it completes one. */
     private @Nullable Consumer<GroupReply> waiting;
 
-    Member(String id, GroupRequest.Join join) {
+    Member(String id, GroupRequest.Join join, byte[] assignment) {
         this.id = id;
         this.join = join;
+        this.assignment = assignment;
     }
 
     void rejoin(GroupRequest.Join latest) {

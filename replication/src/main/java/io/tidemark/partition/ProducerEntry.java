@@ -33,10 +33,11 @@ final class ProducerEntry {
     private byte head;
     private byte count;
 
-    ProducerEntry(ProducerTable table, long producerId, short epoch) {
+    ProducerEntry(ProducerTable table, long producerId, short epoch, boolean isEstablished) {
         this.table = table;
         this.producerId = producerId;
         this.epoch = epoch;
+        this.isEstablished = isEstablished;
     }
 
     int count() {

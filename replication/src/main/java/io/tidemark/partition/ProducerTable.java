@@ -300,9 +300,8 @@ public final class ProducerTable {
         if (entries.size() >= PRODUCERS_MAX) {
             evictOldest();
         }
-        ProducerEntry entry = new ProducerEntry(this, producerId, epoch);
+        ProducerEntry entry = new ProducerEntry(this, producerId, epoch, isEstablished);
         entry.hour = hour;
-        entry.isEstablished = isEstablished;
         pool.add(entry);
         entries.put(producerId, entry);
         return entry;

@@ -1,6 +1,6 @@
 package io.tidemark.service;
 
-import io.tidemark.group.TransactionHost;
+import io.tidemark.group.internal.transaction.TransactionHost;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;

@@ -2,8 +2,8 @@ package io.tidemark.service;
 
 import io.tidemark.coordination.Entry;
 import io.tidemark.group.GroupCoordinator;
-import io.tidemark.group.IdLog;
-import io.tidemark.group.TransactionCoordinator;
+import io.tidemark.group.internal.transaction.IdLog;
+import io.tidemark.group.internal.transaction.TransactionCoordinator;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;

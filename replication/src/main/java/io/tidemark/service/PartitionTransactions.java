@@ -1,8 +1,8 @@
 package io.tidemark.service;
 
-import io.tidemark.group.IdLog;
-import io.tidemark.group.TransactionCoordinator;
-import io.tidemark.group.TransactionHost;
+import io.tidemark.group.internal.transaction.IdLog;
+import io.tidemark.group.internal.transaction.TransactionCoordinator;
+import io.tidemark.group.internal.transaction.TransactionHost;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.InvalidBatchException;

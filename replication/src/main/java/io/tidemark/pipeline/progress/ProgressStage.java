@@ -14,7 +14,6 @@ import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.connection.InboundConnection;
-import io.tidemark.pipeline.context.ConductorProxy;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneCounters;
 import io.tidemark.pipeline.context.LaneFaults;
@@ -308,7 +307,7 @@ public final class ProgressStage {
             leader.onStateCommitted(state, nowNs);
         } else if (before != null && state.isr().size() < before.isr().size()) {
             // Fetch even if the partition is idle, so that a follower removed by mistake can rejoin.
-            fetcher.refetch(partition.followed);
+            partition.followed.refetch();
         }
     }
 
@@ -369,7 +368,7 @@ public final class ProgressStage {
         if (partition != null) {
             partition.progress.endFlush();
             if (event.command.cause() == null) {
-                fetcher.onFlushed(partition.followed);
+                partition.followed.onFlushed();
                 markChanged(partition);
             }
         }
@@ -456,8 +455,7 @@ public final class ProgressStage {
         consumes.onRoleChanged(partition.served);
         markChanged(partition);
         LaneCounters.add(context.counters().partitionsFailed(), 1);
-        ConductorProxy conductor = context.conductor();
-        conductor.partitionFailed(partition.id, cause);
+        context.conductor().partitionFailed(partition.id, cause);
     }
 
     private void onFence() {

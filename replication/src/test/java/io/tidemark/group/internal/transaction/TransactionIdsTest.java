@@ -1,4 +1,4 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.group.TransactionRecord.State;
+import io.tidemark.group.GroupLog;
+import io.tidemark.group.GroupSettings;
+import io.tidemark.group.internal.transaction.TransactionRecord.State;
 import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.TransactionRef;

@@ -1,4 +1,4 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 

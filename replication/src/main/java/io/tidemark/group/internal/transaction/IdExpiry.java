@@ -1,5 +1,7 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
+import io.tidemark.group.GroupLog;
+import io.tidemark.group.GroupRecords;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,7 +11,7 @@ import java.util.List;
  * Removes the transactional ids whose last record is older than {@code transactional.id.expiration.ms}.
  *
  * <p>Timestamps are ignored, because a clock that jumped would make recent ids look old. Instead, the coordinator marks
- * the log end at intervals, and stores the ages of the marks. As for {@link IdleTime}, each coordinator adds what it
+ * the log end at intervals, and stores the ages of the marks. As for an idle group, each coordinator adds what it
  * has measured on a monotonic clock, so an age can be too low but never too high.
  */
 final class IdExpiry {

@@ -1,6 +1,9 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
-import io.tidemark.group.TransactionRecord.State;
+import io.tidemark.group.GroupCoordinator;
+import io.tidemark.group.GroupLog;
+import io.tidemark.group.GroupSettings;
+import io.tidemark.group.internal.transaction.TransactionRecord.State;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
@@ -124,7 +127,7 @@ public final class TransactionCoordinator {
 
     /** Handles any request except a Find. An Init, an Add or an abort may get its reply during a later call. */
     public void handle(TransactionRequest request, Consumer<GroupReply> reply, long nowMs) {
-        GroupReply invalid = GroupLimits.check(request);
+        GroupReply invalid = check(request);
         GroupReply result = invalid == null ? execute(request, nowMs) : invalid;
         expiry.onUsed(nowMs);
         if (result == null) {
@@ -136,6 +139,29 @@ public final class TransactionCoordinator {
         } else {
             reply.accept(invalid == null ? confirmed(result) : result);
         }
+    }
+
+    /** Returns null if the request's values are allowed. */
+    private static @Nullable GroupReply check(TransactionRequest request) {
+        boolean needsId = !(request instanceof TransactionRequest.Resolve
+                || request instanceof TransactionRequest.ListTransactions);
+        int length = request.id().length();
+        if (needsId && (length == 0 || length > TransactionRequest.ID_LENGTH_MAX)) {
+            return GroupReply.of(
+                    ErrorCode.INVALID_REQUEST,
+                    "invalid transactional id: length=" + length + "; use 1 to " + TransactionRequest.ID_LENGTH_MAX
+                            + " characters");
+        }
+        if (request instanceof TransactionRequest.Init init
+                && (init.timeoutMs() < 1 || init.timeoutMs() > TransactionRequest.TIMEOUT_MAX_MS)) {
+            return GroupReply.of(
+                    ErrorCode.INVALID_TRANSACTION_TIMEOUT,
+                    "invalid transaction timeout: timeoutMs=" + init.timeoutMs() + "; choose 1 to "
+                            + TransactionRequest.TIMEOUT_MAX_MS);
+        }
+        return request.partitions().stream().anyMatch(at -> at.partition() < 0)
+                ? GroupReply.of(ErrorCode.INVALID_REQUEST, "a transaction cannot have a negative partition")
+                : null;
     }
 
     /**
@@ -197,7 +223,9 @@ public final class TransactionCoordinator {
         if (!isAbort(request)) {
             return error(ErrorCode.TRANSACTION_ABORTED, request.id(), "; its coordinator may have lost records");
         }
-        return record.isOpen() ? null : store(request.id(), record.resumed(request.transaction(), host.leaderEpoch()));
+        return record.isOpen()
+                ? null
+                : ids.store(request.id(), record.resumed(request.transaction(), host.leaderEpoch()));
     }
 
     private GroupReply administer(TransactionRequest request, TransactionRecord record) {
@@ -271,7 +299,7 @@ public final class TransactionCoordinator {
         TransactionRef claimed = init.transaction().withNumber(TransactionRef.ANY);
         TransactionRecord next =
                 new TransactionRecord(ref, State.EMPTY, init.timeoutMs(), -1, claimed, grantedIn, List.of());
-        GroupReply stored = store(init.id(), next);
+        GroupReply stored = ids.store(init.id(), next);
         return stored.code() == ErrorCode.NONE ? describe(init.id(), next) : stored;
     }
 
@@ -324,7 +352,7 @@ public final class TransactionCoordinator {
             return needsNewId(request);
         }
         if (isAbort(request) && hasNumber(request.transaction(), record.ref().number())) {
-            return record.isAbortUnnoticed() ? store(request.id(), record.noticed()) : GroupReply.OK;
+            return record.isAbortUnnoticed() ? ids.store(request.id(), record.noticed()) : GroupReply.OK;
         }
         return error(
                 ErrorCode.TRANSACTION_ABORTED,
@@ -371,7 +399,7 @@ public final class TransactionCoordinator {
             return null;
         }
         TransactionRecord next = (begins ? record.begun(host.timeMs()) : record).with(partitionsOf(add));
-        GroupReply stored = next.equals(record) ? GroupReply.OK : store(add.id(), next);
+        GroupReply stored = next.equals(record) ? GroupReply.OK : ids.store(add.id(), next);
         if (begins && stored.code() == ErrorCode.NONE) {
             expireAt(add.id(), nowMs + next.timeoutMs());
         }
@@ -455,7 +483,7 @@ public final class TransactionCoordinator {
     }
 
     private GroupReply decide(String id, TransactionRecord decided) {
-        GroupReply stored = store(id, decided);
+        GroupReply stored = ids.store(id, decided);
         if (stored.code() == ErrorCode.NONE) {
             timeouts.remove(id);
             writeMarkers(id, decided);
@@ -475,10 +503,6 @@ public final class TransactionCoordinator {
         if (next != null) {
             handle(next.request, next.reply, nowMs);
         }
-    }
-
-    private GroupReply store(String id, TransactionRecord record) {
-        return ids.store(id, record);
     }
 
     private void expireAt(String id, long deadlineMs) {

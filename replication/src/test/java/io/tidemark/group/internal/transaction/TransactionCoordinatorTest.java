@@ -1,8 +1,9 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.tidemark.group.GroupSettings;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;

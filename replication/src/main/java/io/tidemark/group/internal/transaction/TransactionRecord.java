@@ -1,5 +1,7 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
+import io.tidemark.group.GroupLog;
+import io.tidemark.group.GroupRecords;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.TransactionRef;
 import java.nio.BufferUnderflowException;

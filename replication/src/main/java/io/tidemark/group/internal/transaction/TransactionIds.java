@@ -1,5 +1,9 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
+import io.tidemark.group.GroupLimits;
+import io.tidemark.group.GroupLog;
+import io.tidemark.group.GroupMemory;
+import io.tidemark.group.GroupSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import java.nio.BufferUnderflowException;

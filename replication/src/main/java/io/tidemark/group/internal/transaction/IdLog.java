@@ -1,5 +1,6 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
+import io.tidemark.group.GroupLog;
 import java.util.function.ObjLongConsumer;
 
 /** A {@link GroupLog} from which the records of idle transactional ids are read back. Compaction keeps offsets. */

@@ -1,4 +1,4 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
 import io.tidemark.partition.TransactionTable;
 import io.tidemark.wire.GroupsTopic;

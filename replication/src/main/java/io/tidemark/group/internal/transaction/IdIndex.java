@@ -1,4 +1,4 @@
-package io.tidemark.group;
+package io.tidemark.group.internal.transaction;
 
 import java.util.Arrays;
 
