@@ -243,18 +243,20 @@ public final class ControllerCore {
     /** Completes {@link ControllerDecisions#askSuccessors}. */
     public void onSuccessors(PartitionId id, Successors successors) {
         if (!resigned && handovers.onSuccessors(id, successors)) {
-            decideEach(List.of(id));
+            decideIfKnown(id);
         }
     }
 
     private int decideEach(List<PartitionId> due) {
-        for (PartitionId id : due) {
-            Slot slot = partitions.get(id);
-            if (slot != null) {
-                decide(slot);
-            }
-        }
+        due.forEach(this::decideIfKnown);
         return due.size();
+    }
+
+    private void decideIfKnown(PartitionId id) {
+        Slot slot = partitions.get(id);
+        if (slot != null) {
+            decide(slot);
+        }
     }
 
     /** Records a replica's log end. Ignored unless it is being added, or an unclean election is being considered. */
@@ -310,10 +312,7 @@ public final class ControllerCore {
     /** Copies topic settings into the partition states. A later controller finishes any that remain. */
     private void decideAllOf(TopicState topic) {
         for (int i = 0; i < topic.partitions(); i++) {
-            Slot slot = partitions.get(new PartitionId(topic.topicId(), i));
-            if (slot != null) {
-                decide(slot);
-            }
+            decideIfKnown(new PartitionId(topic.topicId(), i));
         }
     }
 

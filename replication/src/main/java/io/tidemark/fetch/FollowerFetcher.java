@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 public final class FollowerFetcher {
     private static final long NO_DEADLINE = Long.MAX_VALUE;
 
-    private final FetchConfig config;
-    private final Transport transport;
-    private final ReplicaSink sink;
+    final FetchConfig config;
+    final Transport transport;
+    final ReplicaSink sink;
     /** Keyed by {@link #keyOf}. */
     private final Long2ObjectHashMap<LeaderConnection> leaders = new Long2ObjectHashMap<>();
 
@@ -54,7 +54,7 @@ public final class FollowerFetcher {
         brokers = live;
         for (int i = 0; i < list.size(); i++) {
             LeaderConnection leader = list.get(i);
-            leader.onRegistration(registrationOf(leader.broker()), nowNs);
+            leader.onRegistration(registrationOf(leader.broker), nowNs);
             leader.addMovedTo(moved);
         }
         for (int i = 0; i < moved.size(); i++) {
@@ -62,7 +62,7 @@ public final class FollowerFetcher {
             FollowedPartition partition = moved.get(i);
             LeaderConnection leader = partition.leader;
             if (leader != null) {
-                follow(partition, leader.broker(), partition.leaderEpoch, nowNs);
+                follow(partition, leader.broker, partition.leaderEpoch, nowNs);
             }
         }
         moved.clear();
@@ -120,7 +120,7 @@ public final class FollowerFetcher {
         for (int i = 0; i < list.size(); i++) {
             LeaderConnection leader = list.get(i);
             if (leader.isUnused()) {
-                leaders.remove(keyOf(leader.broker(), leader.lane()));
+                leaders.remove(keyOf(leader.broker, leader.lane));
                 leader.close();
                 work++;
             } else {
@@ -208,18 +208,6 @@ public final class FollowerFetcher {
 
     void onAppended(long durationNs) {
         appendNs += durationNs;
-    }
-
-    FetchConfig config() {
-        return config;
-    }
-
-    Transport transport() {
-        return transport;
-    }
-
-    ReplicaSink sink() {
-        return sink;
     }
 
     /** Returns null while this broker is not registered. */

@@ -61,9 +61,9 @@ final class LeaderConnection implements ConnectionHandler {
         FETCHING
     }
 
+    final int broker;
+    final int lane;
     private final FollowerFetcher fetcher;
-    private final int broker;
-    private final int lane;
     private final FetchSize size;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
@@ -98,18 +98,10 @@ final class LeaderConnection implements ConnectionHandler {
         this.fetcher = fetcher;
         this.broker = broker;
         this.lane = lane;
-        this.size = new FetchSize(fetcher.config().maxBytes());
+        this.size = new FetchSize(fetcher.config.maxBytes());
         this.applier = new ReplyApplier(fetcher, this, partitions);
-        this.backOffNs = fetcher.config().backOffMinNs();
+        this.backOffNs = fetcher.config.backOffMinNs();
         this.dueNs = Long.MIN_VALUE;
-    }
-
-    int broker() {
-        return broker;
-    }
-
-    int lane() {
-        return lane;
     }
 
     /** Collects the partitions that now belong to another lane of the leader. */
@@ -146,7 +138,7 @@ final class LeaderConnection implements ConnectionHandler {
             close();
         }
         if (phase == Phase.IDLE) {
-            backOffNs = fetcher.config().backOffMinNs();
+            backOffNs = fetcher.config.backOffMinNs();
             dueNs = nowNs;
         }
     }
@@ -200,11 +192,9 @@ final class LeaderConnection implements ConnectionHandler {
                 return 0;
             }
             phase = Phase.CONNECTING;
-            dueNs = nowNs
-                    + fetcher.config().connectTimeoutNs()
-                    + fetcher.config().replyTimeoutNs();
-            connection = fetcher.transport()
-                    .connect(target.host(), target.port(), fetcher.config().connectTimeoutNs(), this);
+            dueNs = nowNs + fetcher.config.connectTimeoutNs() + fetcher.config.replyTimeoutNs();
+            connection =
+                    fetcher.transport.connect(target.host(), target.port(), fetcher.config.connectTimeoutNs(), this);
             return 1;
         }
         if (nowNs >= dueNs) {
@@ -235,7 +225,7 @@ final class LeaderConnection implements ConnectionHandler {
             return;
         }
         phase = Phase.HANDSHAKING;
-        dueNs = fetcher.sink().nowNs() + fetcher.config().replyTimeoutNs();
+        dueNs = fetcher.sink.nowNs() + fetcher.config.replyTimeoutNs();
         writer.hello()
                 .protocolVersion(FrameDescriptor.PROTOCOL_VERSION)
                 .role((short) Role.FOLLOWER.code())
@@ -266,7 +256,7 @@ final class LeaderConnection implements ConnectionHandler {
         } catch (WireFormatException e) {
             throw e;
         } catch (Throwable e) {
-            fetcher.sink().onFailure(e);
+            fetcher.sink.onFailure(e);
         }
     }
 
@@ -277,17 +267,17 @@ final class LeaderConnection implements ConnectionHandler {
             if (phase == Phase.FETCHING && from.hasPartialFrame()) {
                 onPartialReply();
             }
-            sendFetch(fetcher.sink().nowNs());
+            sendFetch(fetcher.sink.nowNs());
         }
-        fetcher.sink().onBatchEnd();
+        fetcher.sink.onBatchEnd();
     }
 
     /** A reply that keeps arriving does not time out, however slow the link is. */
     private void onPartialReply() {
         if (timer.firstByteNs == NOT_RECEIVING) {
-            timer.onFirstByte(fetcher.sink().freshNowNs());
+            timer.onFirstByte(fetcher.sink.freshNowNs());
         }
-        dueNs = Math.max(dueNs, fetcher.sink().nowNs() + fetcher.config().replyTimeoutNs());
+        dueNs = Math.max(dueNs, fetcher.sink.nowNs() + fetcher.config.replyTimeoutNs());
     }
 
     @Override
@@ -305,10 +295,10 @@ final class LeaderConnection implements ConnectionHandler {
         boolean wasFetching = phase == Phase.FETCHING;
         fail();
         if (wasFetching) {
-            fetcher.sink().onLeaderLost(broker, incarnation);
+            fetcher.sink.onLeaderLost(broker, incarnation);
         } else if (target != null && cause instanceof ConnectionRefusedException) {
             // Also report a leader that failed before this broker could connect.
-            fetcher.sink().onLeaderLost(broker, target.incarnation());
+            fetcher.sink.onLeaderLost(broker, target.incarnation());
         }
     }
 
@@ -319,8 +309,8 @@ final class LeaderConnection implements ConnectionHandler {
         timer.firstByteNs = NOT_RECEIVING;
         forgotten.clear();
         failedLogs.clear();
-        dueNs = fetcher.sink().nowNs() + backOffNs;
-        backOffNs = Math.min(2 * backOffNs, fetcher.config().backOffMaxNs());
+        dueNs = fetcher.sink.nowNs() + backOffNs;
+        backOffNs = Math.min(2 * backOffNs, fetcher.config.backOffMaxNs());
     }
 
     private void onHelloReply(Connection from, Frame frame) {
@@ -329,11 +319,10 @@ final class LeaderConnection implements ConnectionHandler {
         if (code != ErrorCode.NONE || reply.brokerId() != broker) {
             if (!code.retriable()) {
                 reply.skipClusterId();
-                fetcher.sink()
-                        .onRejected(
-                                broker,
-                                "address=" + from.remoteAddress() + ", code=" + code + ", brokerId=" + reply.brokerId()
-                                        + ", message=" + reply.message());
+                fetcher.sink.onRejected(
+                        broker,
+                        "address=" + from.remoteAddress() + ", code=" + code + ", brokerId=" + reply.brokerId()
+                                + ", message=" + reply.message());
             }
             from.skipAddress();
             close();
@@ -358,7 +347,7 @@ final class LeaderConnection implements ConnectionHandler {
         long repliedId = reply.correlationId();
         boolean newest = repliedId == correlationId;
         replied |= newest;
-        long receivedNs = fetcher.sink().freshNowNs();
+        long receivedNs = fetcher.sink.freshNowNs();
         if (timer.firstByteNs == NOT_RECEIVING) {
             timer.onFirstByte(receivedNs);
         }
@@ -375,11 +364,11 @@ final class LeaderConnection implements ConnectionHandler {
             return;
         }
         if (code != ErrorCode.NONE) {
-            fetcher.sink().onRejected(broker, "request=fetch, code=" + code);
+            fetcher.sink.onRejected(broker, "request=fetch, code=" + code);
             close();
             return;
         }
-        backOffNs = fetcher.config().backOffMinNs();
+        backOffNs = fetcher.config.backOffMinNs();
         if (newest && forgotten.isEmpty()) {
             failedLogs.clear();
         }
@@ -389,7 +378,7 @@ final class LeaderConnection implements ConnectionHandler {
             sendFetch(receivedNs);
             applier.appendDeferred(reader.fetchReply(frame.buffer(), frame.headerIndex(), frame.headerLength()), frame);
         }
-        long nowNs = fetcher.sink().freshNowNs();
+        long nowNs = fetcher.sink.freshNowNs();
         fetcher.onAppended(nowNs - receivedNs);
         if (hasDeferred) {
             // Only the wait that remains is a reason for larger replies.
@@ -405,7 +394,7 @@ final class LeaderConnection implements ConnectionHandler {
     /** An earlier leader ignores the read offset. An unusual size is negotiated again for each request. */
     private boolean mayFetchAhead(FetchReplyDecoder reply) {
         return reply.actingVersion() >= FetchRequestDecoder.PartitionsDecoder.readOffsetSinceVersion()
-                && requestedBytes == fetcher.config().maxBytes()
+                && requestedBytes == fetcher.config.maxBytes()
                 && requestedBytes == size.bytes();
     }
 
@@ -432,7 +421,7 @@ final class LeaderConnection implements ConnectionHandler {
         int count = requested.size();
         int forgottenCount = Math.min(forgotten.size(), REQUEST_PARTITIONS_MAX);
         boolean more = !queued.isEmpty() || forgotten.size() > forgottenCount;
-        int waitMs = more || size.tryProbe() ? 0 : fetcher.config().maxWaitMs();
+        int waitMs = more || size.tryProbe() ? 0 : fetcher.config.maxWaitMs();
         if (replied && !inRead) {
             // Otherwise a reply of the previous size may be on its way, or still in the buffer.
             requestedBytes = current.reserveReply(wantedBytes());
@@ -461,8 +450,8 @@ final class LeaderConnection implements ConnectionHandler {
         }
         confirmations.drainTo(request);
         replied = false;
-        dueNs = nowNs + waitMs * MILLISECOND_NS + fetcher.config().replyTimeoutNs();
-        timer.startWait(fetcher.sink().freshNowNs());
+        dueNs = nowNs + waitMs * MILLISECOND_NS + fetcher.config.replyTimeoutNs();
+        timer.startWait(fetcher.sink.freshNowNs());
         current.send(writer.buffer(), 0, writer.length());
         current.flush();
         return true;
@@ -473,7 +462,7 @@ final class LeaderConnection implements ConnectionHandler {
         BrokerRegistration leader = registration;
         return leader != null && leader.schemaVersion() > 0
                 ? size.bytes()
-                : Math.min(size.bytes(), fetcher.config().maxBytes());
+                : Math.min(size.bytes(), fetcher.config.maxBytes());
     }
 
     private void drainQueue() {

@@ -85,7 +85,7 @@ final class ReplyApplier {
     private void onPartition(
             FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p, DirectBuffer buffer, int index) {
         ErrorCode code = ErrorCode.of(p.code());
-        ReplicaSink sink = fetcher.sink();
+        ReplicaSink sink = fetcher.sink;
         adoptTombstoneLimits(partition, p);
         boolean ok;
         if (code == ErrorCode.NONE && p.payloadLength() == 0) {
@@ -133,8 +133,8 @@ final class ReplyApplier {
         if (p.firstAgeMs() > 0) {
             partition.log.replicaRetention().beginSegment();
         }
-        boolean ok = fetcher.sink()
-                .onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
+        boolean ok =
+                fetcher.sink.onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
         onPrefixConfirmed(partition, p);
         return ok;
     }
@@ -144,7 +144,7 @@ final class ReplyApplier {
             if (atOnce) {
                 leader.enqueue(partition);
             } else {
-                fetcher.backOff(partition, fetcher.sink().nowNs());
+                fetcher.backOff(partition, fetcher.sink.nowNs());
             }
         }
     }
@@ -170,7 +170,7 @@ final class ReplyApplier {
     private boolean diverged(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
         long logEndOffset = partition.log.logEndOffset();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
-        boolean ok = fetcher.sink().onDiverged(partition, p.divergingEpoch(), p.divergingEndOffset());
+        boolean ok = fetcher.sink.onDiverged(partition, p.divergingEpoch(), p.divergingEndOffset());
         return ok
                 && (partition.log.logEndOffset() != logEndOffset
                         || LogEpochs.lastBatchEpoch(partition.log) != lastEpoch);

@@ -1,8 +1,11 @@
 /**
- * Copies and moves a cluster's metadata between coordination stores. Internal: not part of the API.
+ * Reads, fences and copies the metadata in a coordination store. Internal: not part of the API.
  *
- * <p>Start with {@link io.tidemark.move.LiveMove}. Nothing here blocks or reads a clock, so commands, brokers and the
- * simulator run the same code.
+ * <p>{@link Store} reads the {@link StoreContents}, {@link StoreFence} keeps brokers out, and {@link StoreCopy} writes
+ * the keys. {@link LiveMove} combines them for a running cluster. The package {@code rebuild} uses them for a repair,
+ * and the blocking API in {@code migration} for a stopped cluster.
+ *
+ * <p>Nothing here blocks or reads a clock, so commands, brokers and the simulator run the same code.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -259,7 +259,7 @@ final class GroupPartition {
     /** Returns the retriable error for a request that may be neither started nor acknowledged now, or null. */
     private @Nullable GroupReply obstacle(GroupRequest request) {
         if (!replica.mayAcknowledge()) {
-            return leaseLost();
+            return error(ErrorCode.NOT_COORDINATOR, "the coordinator has lost its coordination session");
         }
         GroupReply unknown = request instanceof TransactionRequest.Add add
                 ? PartitionTransactions.checkPartitions(add, context.image().get())
@@ -348,10 +348,6 @@ final class GroupPartition {
         Location here =
                 GroupService.locate(context.image().get(), context.config().brokerId(), replica.id());
         exchange.reply(reply.code() == ErrorCode.NOT_COORDINATOR ? reply : reply.withCoordinator(here));
-    }
-
-    private GroupReply leaseLost() {
-        return error(ErrorCode.NOT_COORDINATOR, "the coordinator has lost its coordination session");
     }
 
     private GroupReply error(ErrorCode code, String what) {

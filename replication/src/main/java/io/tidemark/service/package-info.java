@@ -1,6 +1,10 @@
 /**
- * Features that run on a lane through {@link io.tidemark.pipeline.context.LaneService}: the coordinators of consumer
- * groups. Internal: not part of the API.
+ * Runs the coordinators of consumer groups and of transactions on a lane, as a
+ * {@link io.tidemark.pipeline.context.LaneService}. Internal: not part of the API.
+ *
+ * <p>Start with {@link io.tidemark.service.GroupService}. The packages {@code group} and
+ * {@code group.internal.transaction} decide. This one reads and appends their records, holds their replies until those
+ * records are committed, and sends the transaction markers.
  */
 @ApiStatus.Internal
 @NullMarked

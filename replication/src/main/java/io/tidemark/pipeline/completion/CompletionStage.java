@@ -170,7 +170,7 @@ public final class CompletionStage {
                     .send(writer.buffer(), 0, writer.length(), Buffers.wrap(recordErrors), 0, recordErrors.length);
             source.onSent();
         } else if (event.type() == EventType.PRODUCE) {
-            replyProduce(source, event.correlationId(), code, -1, -1, message);
+            failProduce(source, event.correlationId(), code, message);
         } else if (event.type() == EventType.OFFSETS) {
             replyOffsets(source, event, code);
         }
@@ -283,7 +283,7 @@ public final class CompletionStage {
             pending.removeFirst();
             pendingCount--;
             source.onUnparked();
-            replyProduce(source, correlationId, code, -1, -1, null);
+            failProduce(source, correlationId, code, null);
         }
         grownSlots -= pending.shrinkIfEmpty();
     }
@@ -301,7 +301,7 @@ public final class CompletionStage {
                     pending.remove(index);
                     pendingCount--;
                     source.onUnparked();
-                    replyProduce(source, correlationId, ErrorCode.REQUEST_TIMED_OUT, -1, -1, null);
+                    failProduce(source, correlationId, ErrorCode.REQUEST_TIMED_OUT, null);
                 } else {
                     deadlineNs = Math.min(deadlineNs, pending.deadlineNs(index));
                     index++;
@@ -402,14 +402,8 @@ public final class CompletionStage {
         });
     }
 
-    private void replyProduce(
-            InboundConnection source,
-            long correlationId,
-            ErrorCode code,
-            long baseOffset,
-            long nextOffset,
-            @Nullable String message) {
-        encodeProduce(correlationId, code, baseOffset, nextOffset, message);
+    private void failProduce(InboundConnection source, long correlationId, ErrorCode code, @Nullable String message) {
+        encodeProduce(correlationId, code, -1, -1, message);
         source.send(writer.buffer(), 0, writer.length());
     }
 

@@ -71,20 +71,16 @@ final class RequestAuthorization implements InboundConnection.Authorization {
         return switch (frame.templateId()) {
             case ProduceRequestDecoder.TEMPLATE_ID -> {
                 ProduceRequestDecoder request = reader.produceRequest(buffer, index, length);
-                yield admitProduce(
-                        request.correlationId(),
-                        checkTopic(
-                                Right.WRITE, topic(request.topicIdHigh(), request.topicIdLow(), request.partition())));
+                String topic = topic(request.topicIdHigh(), request.topicIdLow(), request.partition());
+                yield admitProduce(request.correlationId(), checkTopic(Right.WRITE, topic));
             }
             case MarkerRequestDecoder.TEMPLATE_ID ->
                 admitProduce(reader.markerRequest(buffer, index, length).correlationId(), checkCluster(Right.ADMIN));
             case ProducersRequestDecoder.TEMPLATE_ID -> admitProducers(reader.producersRequest(buffer, index, length));
             case ConditionalProduceRequestDecoder.TEMPLATE_ID -> {
                 ConditionalProduceRequestDecoder request = reader.conditionalProduceRequest(buffer, index, length);
-                yield admitProduce(
-                        request.correlationId(),
-                        checkTopic(
-                                Right.WRITE, topic(request.topicIdHigh(), request.topicIdLow(), request.partition())));
+                String topic = topic(request.topicIdHigh(), request.topicIdLow(), request.partition());
+                yield admitProduce(request.correlationId(), checkTopic(Right.WRITE, topic));
             }
             case ConsumeRequestDecoder.TEMPLATE_ID -> {
                 ConsumeRequestDecoder request = reader.consumeRequest(buffer, index, length);
